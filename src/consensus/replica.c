@@ -233,7 +233,7 @@ static void flush_log(struct vxc_replica *replica)
     struct vxc_log *log = replica->options.log;
     uint64_t bytes = replica->unflushed_bytes + VXC_LOG_BLOCK_SIZE;
 
-    if (replica->unflushed_bytes == 0) {
+    if (replica->unflushed_bytes == 0 || vxc_replica_awaits_record(replica)) {
         return;
     }
     replica->flushed[replica->flushes % VXC_LOG_INFLIGHT_MAX] = vxc_log_last_index(log);

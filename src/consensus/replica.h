@@ -57,6 +57,8 @@ struct vxc_time_options {
     /* Replaces the stored record, or removes it if that fails. With `wait`, that is done on return.
      * Without, it must not block, and returns false while an earlier call is incomplete. */
     bool (*store)(void *data, const struct vxc_time_record *record, bool wait);
+    /* Whether a call is incomplete. The owner runs a turn when it completes. */
+    bool (*is_storing)(void *data);
 };
 
 struct vxc_replica_options {

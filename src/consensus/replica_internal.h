@@ -194,8 +194,10 @@ struct vxc_replica_time {
     struct vxc_stamp stamp;
     struct vxc_stamped_entry followed; /* the last one that was recovered or received */
     uint64_t primary_term;             /* in which this node has stamped entries since; 0 = none */
+    struct vxc_entry_id preceding;     /* as in the record */
     struct vxc_time_record record;     /* the latest; its write may be incomplete */
-    struct vxc_time_record previous_record; /* may still be the stored one */
+    struct vxc_time_record previous_record; /* a crash or a power failure may leave it stored */
+    bool is_storing;                        /* the write of `record` is incomplete */
     uint64_t seen_ns;                       /* boot clock, at the last check for a pause */
 
     /* of a primary, in cluster time */
@@ -506,6 +508,11 @@ void vxc_replica_count_time(struct vxc_replica *replica);
 /* Call before appending a command entry other than as the primary. */
 void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64_t term,
                              struct vxc_slice payload);
+/* Whether the log must not be flushed yet, because the stored record does not apply to its last
+ * command entry. The replacement is then being written, and its completion causes a turn. */
+bool vxc_replica_awaits_record(struct vxc_replica *replica);
+/* Replaces the record and waits for that, for a caller that waits for the log too. */
+void vxc_replica_store_time(struct vxc_replica *replica);
 /* This node has become the primary of `term`. */
 void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term);
 /* The stamp for an entry that this node creates now. */

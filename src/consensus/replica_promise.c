@@ -205,6 +205,7 @@ static int append_command(struct vxc_replica *replica, const struct vxc_failover
         vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
         vxc_replica_follow_time(replica, vxc_log_last_index(replica->options.log) + 1,
                                 replica->vote.term, vxc_buffer_slice(&entry));
+        vxc_replica_store_time(replica);
         rv = append(replica, VXC_LOG_COMMAND, &entry);
     }
     vxc_buffer_free(&value);

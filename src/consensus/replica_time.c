@@ -40,11 +40,63 @@ static void store_record(struct vxc_replica *replica, bool wait)
         record.time_ms = vxc_stamp_at(&time->stamp, record.reading.boot_ns);
         record.entry = time->followed;
         record.primary_term = time->primary_term;
+        record.preceding = time->preceding;
     }
     if (options->store(options->data, &record, wait)) {
         time->previous_record = wait ? record : time->record;
         time->record = record;
+        time->is_storing = !wait;
     }
+}
+
+void vxc_replica_store_time(struct vxc_replica *replica)
+{
+    store_record(replica, true);
+}
+
+/* Starts a write if one is due, and notices its completion. */
+static void refresh_record(struct vxc_replica *replica, const struct vxc_clock_reading *now)
+{
+    const struct vxc_time_options *options = &replica->options.time;
+    struct vxc_replica_time *time = &replica->time;
+
+    if (time->stamp.boot_ns != VXC_STAMP_STOPPED &&
+        vxc_time_record_is_due(&time->record, &time->followed, now)) {
+        store_record(replica, false);
+    }
+    time->is_storing = time->is_storing && options->is_storing(options->data);
+}
+
+static bool stored_record_applies(const struct vxc_replica_time *time)
+{
+    return vxc_time_record_applies(time->is_storing ? &time->previous_record : &time->record,
+                                   &time->followed);
+}
+
+bool vxc_replica_awaits_record(struct vxc_replica *replica)
+{
+    const struct vxc_replica_time *time = &replica->time;
+    struct vxc_clock_reading now;
+
+    if (time->stamp.boot_ns == VXC_STAMP_STOPPED || stored_record_applies(time) ||
+        VXC_PLANTED(time_entry_precedes_record)) {
+        return false;
+    }
+    now = read_clocks(replica);
+    refresh_record(replica, &now);
+    return !stored_record_applies(time);
+}
+
+/* If all command entries are compacted, the last entry of the log stands in. */
+static struct vxc_entry_id last_command(const struct vxc_log *log)
+{
+    uint64_t index = vxc_log_last_index(log);
+
+    while (index >= vxc_log_first_index(log) && vxc_log_type(log, index) != VXC_LOG_COMMAND) {
+        index--;
+    }
+    index = index < vxc_log_first_index(log) ? vxc_log_last_index(log) : index;
+    return (struct vxc_entry_id){index, vxc_log_term(log, index)};
 }
 
 static bool starts_with_bootstrap(struct vxc_slice commands)
@@ -61,18 +113,16 @@ static int find_last_command(struct vxc_replica *replica, struct vxc_stamped_ent
                              bool *is_new, struct vxc_error *err)
 {
     struct vxc_log *log = replica->options.log;
-    uint64_t index = vxc_log_last_index(log);
+    const struct vxc_entry_id id = last_command(log);
+    const uint64_t index = id.index;
     struct vxc_log_entry entry;
     struct vxc_entry_head head;
     struct vxc_slice commands;
     int rv;
 
-    while (index >= vxc_log_first_index(log) && vxc_log_type(log, index) != VXC_LOG_COMMAND) {
-        index--;
-    }
-    last->compacted = index < vxc_log_first_index(log);
-    last->index = last->compacted ? vxc_log_last_index(log) : index;
-    last->term = vxc_log_term(log, last->index);
+    last->compacted = vxc_log_type(log, index) != VXC_LOG_COMMAND;
+    last->index = index;
+    last->term = id.term;
     last->stamp_ms = vxc_fsm_stamp_ms(replica->options.fsm);
     *is_new = false;
     if (last->compacted || index <= replica->applied_index) {
@@ -125,6 +175,9 @@ void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64
         vxc_entry_read_head(payload, &head, &commands) != 0) {
         return; /* it was seen earlier, or stops the node when it is applied */
     }
+    if (term != time->followed.term || time->primary_term != 0) {
+        time->preceding = last_command(replica->options.log);
+    }
     time->followed = (struct vxc_stamped_entry){index, term, head.stamp_ms, false};
     time->stamp = (struct vxc_stamp){head.stamp_ms, boot_ns(replica)};
     time->primary_term = 0;
@@ -153,6 +206,7 @@ void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term)
 
     time->term_began_ms = time->overdue_ms = vxc_replica_take_stamp(replica);
     time->primary_term = term;
+    time->preceding = last_command(replica->options.log);
     store_record(replica, true);
 }
 
@@ -166,14 +220,10 @@ static void detect_pause(struct vxc_replica_time *time, uint64_t now_ns)
 
 void vxc_replica_count_time(struct vxc_replica *replica)
 {
-    struct vxc_replica_time *time = &replica->time;
     const struct vxc_clock_reading now = read_clocks(replica);
 
-    detect_pause(time, now.boot_ns);
-    if (time->stamp.boot_ns != VXC_STAMP_STOPPED &&
-        vxc_time_record_is_due(&time->record, &time->followed, &now)) {
-        store_record(replica, false);
-    }
+    detect_pause(&replica->time, now.boot_ns);
+    refresh_record(replica, &now);
 }
 
 /* ---- expiry ---- */

@@ -46,6 +46,21 @@ static bool spans(const struct vxc_time_record *record, const struct vxc_stamped
            entry->stamp_ms <= record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS;
 }
 
+/* Whether the record applies to this entry without slack. */
+static bool includes(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
+{
+    return entry->term == record->primary_term ||
+           (entry->term == record->entry.term && entry->index <= record->entry.index) ||
+           (entry->term == record->preceding.term && entry->index <= record->preceding.index &&
+            !VXC_PLANTED(time_record_forgets_last_term));
+}
+
+bool vxc_time_record_applies(const struct vxc_time_record *record,
+                             const struct vxc_stamped_entry *last)
+{
+    return includes(record, last) || spans(record, last);
+}
+
 uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
                                 const struct vxc_stamped_entry *last,
                                 const struct vxc_clock_reading *now, bool trust_wall_clock)
@@ -56,8 +71,7 @@ uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
     if (last->term == 0) {
         return last->stamp_ms;
     }
-    if (last->term == record->primary_term ||
-        (last->term == record->entry.term && last->index <= record->entry.index) ||
+    if (includes(record, last) ||
         (VXC_PLANTED(time_record_applies_to_any_log) && record->entry.term != 0)) {
         proved_ms = time_ms;
     } else if (spans(record, last)) {

@@ -28,6 +28,10 @@ struct vxc_stamped_entry {
     bool compacted; /* it is not in the log; index and term are those of the log's last entry */
 };
 
+struct vxc_entry_id {
+    uint64_t index, term;
+};
+
 /* Simultaneous readings of a node's clocks. */
 struct vxc_clock_reading {
     uint8_t boot_id[VXC_BOOT_ID_SIZE]; /* identifies the boot clock; zeros = unknown */
@@ -38,10 +42,11 @@ struct vxc_clock_reading {
 /* Cluster time had reached time_ms at `reading`. That applies to a log whose last command entry is
  *
  *   - of primary_term, in which this node derived every stamp from the same reading;
- *   - `entry`, or an earlier entry of its term;
- *   - a later entry of its term, stamped at most VXC_TIME_RECORD_SPAN_MS after it, if neither is
- *     compacted. Cluster time is then VXC_TIME_RECORD_SLACK_MS less. The node must replace the
- *     record before it appends an entry that arrives later than that (vxc_time_record_forbids).
+ *   - `entry` or `preceding`, or an earlier entry of the same term;
+ *   - a later entry of the term of `entry`, stamped at most VXC_TIME_RECORD_SPAN_MS after it, if
+ *     neither is compacted. Cluster time is then VXC_TIME_RECORD_SLACK_MS less. The node must
+ *     replace the record before it appends an entry that arrives later than that
+ *     (vxc_time_record_forbids).
  *
  * An outdated record thus stays true, and merely stops applying. All zeros apply to nothing. */
 struct vxc_time_record {
@@ -49,10 +54,17 @@ struct vxc_time_record {
     struct vxc_clock_reading reading;
     struct vxc_stamped_entry entry;
     uint64_t primary_term; /* 0 = none */
+    /* The last command entry when the newer of those two terms began on this node. A crash leaves
+     * it last until an entry of that term is durable. */
+    struct vxc_entry_id preceding;
 };
 
 /* Cluster time when the boot clock shows boot_ns. */
 uint64_t vxc_stamp_at(const struct vxc_stamp *stamp, uint64_t boot_ns);
+
+/* Whether the record applies to a log whose last command entry is `last`. */
+bool vxc_time_record_applies(const struct vxc_time_record *record,
+                             const struct vxc_stamped_entry *last);
 
 /* Cluster time at `now` for a log whose last command entry is `last`: that entry's stamp, unless
  * the record proves more. Only with trust_wall_clock does a record of another boot prove anything.

@@ -141,6 +141,7 @@ void vxc_node_free(struct vxc_node *n)
         }
         vxc_listener_close(n->listener);
     }
+    vxc_clock_file_close(n->clock_file); /* its thread wakes the loop */
     vxc_discovery_free(n->discovery);
     vxc_cluster_free(n->cluster); /* it ends its connections, whose last calls come in the loop */
     vxc_loop_free(n->loop);       /* closing callbacks of connections run in here */
@@ -151,7 +152,6 @@ void vxc_node_free(struct vxc_node *n)
     vxc_gateway_free(n->gateway);
     vxc_snapshots_free(n->snapshots); /* its thread reads the store */
     vxc_node_close_storage(n);
-    vxc_clock_file_close(n->clock_file);
     vxc_identity_close(&n->identity, clean);
     vxc_secret_free(&n->secret);
     free_parts(n);

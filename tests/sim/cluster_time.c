@@ -9,6 +9,7 @@
 enum {
     ROUNDING_MS = 2,
     RECORD_WRITE_US = 500,
+    HUNG_POLL_MS = 20, /* a hang can end early */
     DOWN_MS = 3000,
     IDLE_MS_MIN = 3 * VXC_TICK_MS_MAX,
     TTL_MS = 60000,      /* outlasts the check */
@@ -53,8 +54,31 @@ static void replace_record(struct node *node, const struct vxc_time_record *reco
 
 static void complete_write(struct node *node)
 {
-    if (node->record_at_ns != 0 && node->world->now_ns >= node->record_at_ns) {
+    if (node->record_at_ns != 0 && node->world->now_ns >= node->record_at_ns &&
+        !node_is_hung(node)) {
         replace_record(node, &node->pending_record);
+    }
+}
+
+static bool is_storing(void *data)
+{
+    struct node *node = data;
+
+    complete_write(node);
+    return node->record_at_ns != 0;
+}
+
+static void on_write_due(struct world *world, void *subject, uint64_t life)
+{
+    struct node *node = subject;
+
+    if (!node->up || node->life != life) {
+        return;
+    }
+    if (is_storing(node) && node_is_hung(node)) {
+        sim_at(world, world->now_ns + HUNG_POLL_MS * SIM_MS, on_write_due, node, life);
+    } else {
+        node_wake(node, NODE_WAKE_TIME);
     }
 }
 
@@ -68,8 +92,8 @@ static bool store_record(void *data, const struct vxc_time_record *record, bool 
         node->previous_record = node->record;
     } else if (node->record_at_ns == 0) {
         node->pending_record = *record;
-        node->record_at_ns =
-            vxc_max_u64(node->world->now_ns, node->hung_until_ns) + RECORD_WRITE_US * SIM_US;
+        node->record_at_ns = node->world->now_ns + RECORD_WRITE_US * SIM_US;
+        sim_at(node->world, node->record_at_ns, on_write_due, node, node->life);
     } else {
         return false;
     }
@@ -84,6 +108,7 @@ struct vxc_time_options cluster_time_options(struct node *node)
         .record = node->record,
         .data = node,
         .store = store_record,
+        .is_storing = is_storing,
     };
 
     vxc_store_u64(options.boot_id, node->boots + 1);
@@ -149,26 +174,11 @@ static uint64_t restart(struct world *world, const struct node *only, enum node_
     return vxc_replica_time_ms(primary->replica);
 }
 
-static bool is_writing_record(const struct world *world)
-{
-    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        if (world->nodes[id].record_at_ns > world->now_ns && !node_is_hung(&world->nodes[id])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void check_downtime(struct world *world)
 {
-    const struct node *primary;
+    const struct node *primary = node_primary(world);
     uint64_t expected_ms, after_ms;
 
-    /* A node that is killed between an entry and its time record resumes from that entry. */
-    while (is_writing_record(world)) {
-        sim_run_for(world, 1);
-    }
-    primary = node_primary(world);
     if (primary == NULL) {
         return;
     }

@@ -6,6 +6,7 @@
 #include "base/fork.h"
 #include "base/memory.h"
 #include "base/thread.h"
+#include "net/loop.h"
 #include "storage/disk/disk.h"
 #include "storage/image/image.h"
 
@@ -28,12 +29,15 @@ enum {
     AT_STAMP_MS = 84,
     AT_PRIMARY_TERM = 92,
     AT_COMPACTED = 100,
-    AT_CRC = 104,
-    FILE_SIZE = 108,
+    AT_PRECEDING_INDEX = 104,
+    AT_PRECEDING_TERM = 112,
+    AT_CRC = 120,
+    FILE_SIZE = 124,
 };
 static const char magic[8] = {'v', 'x', 'c', ' ', 't', 'i', 'm', 'e'};
 
 struct vxc_clock_file {
+    struct vxc_loop *loop;
     int fd; /* -1 = it could not be opened */
     uint64_t incarnation, life;
     uint8_t boot_id[VXC_BOOT_ID_SIZE];
@@ -105,6 +109,8 @@ static void read_record(struct vxc_clock_file *file)
     record->entry.stamp_ms = vxc_load_u64(raw + AT_STAMP_MS);
     record->entry.compacted = vxc_load_u32(raw + AT_COMPACTED) != 0;
     record->primary_term = vxc_load_u64(raw + AT_PRIMARY_TERM);
+    record->preceding.index = vxc_load_u64(raw + AT_PRECEDING_INDEX);
+    record->preceding.term = vxc_load_u64(raw + AT_PRECEDING_TERM);
 }
 
 static void write_record(const struct vxc_clock_file *file)
@@ -125,6 +131,8 @@ static void write_record(const struct vxc_clock_file *file)
     vxc_store_u64(raw + AT_STAMP_MS, record->entry.stamp_ms);
     vxc_store_u64(raw + AT_PRIMARY_TERM, record->primary_term);
     vxc_store_u32(raw + AT_COMPACTED, record->entry.compacted);
+    vxc_store_u64(raw + AT_PRECEDING_INDEX, record->preceding.index);
+    vxc_store_u64(raw + AT_PRECEDING_TERM, record->preceding.term);
     vxc_store_u32(raw + AT_CRC, vxc_crc32(0, raw, AT_CRC));
     if (file->fd >= 0 && vxc_disk_write(file->fd, 0, raw, sizeof raw) != 0) {
         /* The old record must not remain. A disk that refuses this takes no log entry either. */
@@ -148,6 +156,7 @@ static void *run_writer(void *data)
         (void)pthread_mutex_lock(&file->lock);
         file->pending = false;
         (void)pthread_cond_broadcast(&file->changed);
+        vxc_loop_wake(file->loop);
     }
     (void)pthread_mutex_unlock(&file->lock);
     return NULL;
@@ -179,8 +188,19 @@ static bool store(void *data, const struct vxc_time_record *record, bool wait)
     return accepted;
 }
 
-int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_clock_file **file,
-                        struct vxc_error *err)
+static bool is_storing(void *data)
+{
+    struct vxc_clock_file *file = data;
+    bool pending;
+
+    (void)pthread_mutex_lock(&file->lock);
+    pending = file->pending;
+    (void)pthread_mutex_unlock(&file->lock);
+    return pending;
+}
+
+int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
+                        struct vxc_clock_file **file, struct vxc_error *err)
 {
     struct vxc_clock_file *opened = vxc_calloc(1, sizeof *opened);
     char path[1200];
@@ -190,6 +210,7 @@ int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_clock_fi
     }
     (void)pthread_mutex_init(&opened->lock, NULL); /* neither can fail without attributes */
     (void)pthread_cond_init(&opened->changed, NULL);
+    opened->loop = loop;
     opened->incarnation = identity->incarnation;
     opened->life = identity->life;
     read_boot_id(opened->boot_id);
@@ -225,8 +246,11 @@ void vxc_clock_file_close(struct vxc_clock_file *file)
 
 struct vxc_time_options vxc_clock_file_options(struct vxc_clock_file *file, bool trust_wall_clock)
 {
-    struct vxc_time_options options = {
-        .record = file->record, .trust_wall_clock = trust_wall_clock, .data = file, .store = store};
+    struct vxc_time_options options = {.record = file->record,
+                                       .trust_wall_clock = trust_wall_clock,
+                                       .data = file,
+                                       .store = store,
+                                       .is_storing = is_storing};
 
     memcpy(options.boot_id, file->boot_id, sizeof options.boot_id);
     return options;

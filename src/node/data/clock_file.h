@@ -12,11 +12,13 @@
 #include "node/data/identity.h"
 
 struct vxc_clock_file;
+struct vxc_loop;
 
 /* Call once the identity is claimed. Only the record of the directory's previous start is accepted:
- * a release that does not maintain the file may have run since an older one. VXC_ENOMEM. */
-int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_clock_file **file,
-                        struct vxc_error *err);
+ * a release that does not maintain the file may have run since an older one. `loop` is borrowed,
+ * and is woken when the thread completes a write. VXC_ENOMEM. */
+int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
+                        struct vxc_clock_file **file, struct vxc_error *err);
 /* Completes a pending write. NULL is fine. */
 void vxc_clock_file_close(struct vxc_clock_file *file);
 

@@ -199,7 +199,7 @@ static int open_storage(struct vxc_node *n, struct vxc_error *err)
 static int recover(struct vxc_node *n, struct vxc_error *err)
 {
     uint32_t random; /* distinguishes copies of the directory that were started as often */
-    int rv = vxc_clock_file_open(&n->identity, &n->clock_file, err);
+    int rv = vxc_clock_file_open(&n->identity, n->loop, &n->clock_file, err);
 
     vxc_node_load_corruption(n);
     n->clock->random(n->clock->data, &random, sizeof random);

@@ -31,7 +31,7 @@ with open(sys.argv[1], "r+b") as file:
     raw = bytearray(file.read())
     raw[28] ^= 1
     struct.pack_into("<Q", raw, 52, struct.unpack_from("<Q", raw, 52)[0] - int(sys.argv[2]) * 10**6)
-    struct.pack_into("<I", raw, 104, zlib.crc32(raw[:104]))
+    struct.pack_into("<I", raw, len(raw) - 4, zlib.crc32(raw[:-4]))
     file.seek(0)
     file.write(raw)
 END

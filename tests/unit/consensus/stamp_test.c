@@ -120,6 +120,20 @@ static void a_record_does_not_apply_to_a_snapshot_or_another_term(void **state)
     assert_int_equal(resumed_ms(INDEX, TERM - 1, STAMP_MS, false), STAMP_MS);
 }
 
+static void a_record_applies_to_the_preceding_term_only_up_to_the_known_entry(void **state)
+{
+    struct vxc_time_record ahead = record;
+
+    (void)state;
+    ahead.preceding = (struct vxc_entry_id){INDEX - 2, TERM - 1};
+    assert_true(vxc_time_record_applies(
+        &ahead, &(struct vxc_stamped_entry){INDEX - 2, TERM - 1, 0, false}));
+    assert_false(vxc_time_record_applies(
+        &ahead, &(struct vxc_stamped_entry){INDEX - 1, TERM - 1, 0, false}));
+    assert_false(vxc_time_record_applies(
+        &ahead, &(struct vxc_stamped_entry){INDEX - 2, TERM - 2, 0, false}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +145,7 @@ int main(void)
         cmocka_unit_test(a_record_applies_to_a_shorter_log_and_to_the_own_term),
         cmocka_unit_test(a_record_applies_to_later_entries_only_within_its_span),
         cmocka_unit_test(a_record_does_not_apply_to_a_snapshot_or_another_term),
+        cmocka_unit_test(a_record_applies_to_the_preceding_term_only_up_to_the_known_entry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -280,6 +280,85 @@ static void followers_that_were_killed_under_load_count_the_downtime(void **stat
     expires_on_time(&r);
 }
 
+static void slow_down_records(struct cluster *c, bool is_slow)
+{
+    for (uint64_t id = 1; id <= c->count; id++) {
+        c->worlds[id].record_is_slow = is_slow;
+    }
+}
+
+/* All nodes are killed, and all but `id` return when the entry is overdue. */
+static void expires_during_outage_without(struct run *r, uint64_t id)
+{
+    kill_all(&r->c);
+    slow_down_records(&r->c, false);
+    pass(&r->c, TTL_MS);
+    start_node(&r->c, id % 3 + 1);
+    start_node(&r->c, (id + 1) % 3 + 1);
+    has_expired(r);
+}
+
+/* The next entry is a tick in the same term, or the first of a new term. */
+static void followers_that_were_killed_while_writing_the_record_count_the_downtime(void **state)
+{
+    struct run r;
+
+    (void)state;
+    for (int is_new_term = 0; is_new_term <= 1; is_new_term++) {
+        start(&r, 3);
+        settle(&r.c);
+        uint64_t id = primary(&r.c);
+
+        slow_down_records(&r.c, true);
+        if (is_new_term) {
+            transfer(&r.c);
+            id = another(&r.c, id);
+        }
+        turns(&r.c, (VXC_TICK_MS_MAX + SLACK_MS) / TURN_MS);
+        expires_during_outage_without(&r, id);
+    }
+}
+
+static void a_record_that_is_a_term_ahead_of_the_log_counts_the_downtime(void **state)
+{
+    struct run r;
+
+    (void)state;
+    start(&r, 3);
+    settle(&r.c);
+    const uint64_t id = another(&r.c, primary(&r.c));
+
+    slow_down_records(&r.c, true);
+    transfer(&r.c);
+    turns(&r.c, SLACK_MS / TURN_MS);
+    for (uint64_t i = 1; i <= 3; i++) {
+        assert_int_equal(r.c.worlds[i].record_is_pending, i != id);
+        world_complete_record(&r.c.worlds[i]);
+    }
+    expires_during_outage_without(&r, id);
+}
+
+static void a_slow_record_delays_the_entry_but_not_the_loop(void **state)
+{
+    struct write write;
+    struct run r;
+    uint64_t id;
+
+    (void)state;
+    start(&r, 3);
+    id = primary(&r.c);
+    turns(&r.c, VXC_TICK_MS_MAX * 3 / 4 / TURN_MS);
+    slow_down_records(&r.c, true);
+    r.c.worlds[another(&r.c, id)].record_waits = 0;
+    assert_int_equal(world_put_ttl(&r.c.worlds[id], &write, "next", "v", TTL_MS), 0);
+    turns(&r.c, SLACK_MS / TURN_MS);
+    assert_false(write.done);
+    world_complete_record(&r.c.worlds[another(&r.c, id)]);
+    wait_for(&r.c, &write, 0);
+    assert_int_equal(r.c.worlds[another(&r.c, id)].record_waits, 0);
+    cluster_destroy(&r.c);
+}
+
 static void restarts_without_a_quorum_keep_the_downtime(void **state)
 {
     struct run r;
@@ -316,15 +395,17 @@ static void an_entry_that_arrives_late_is_not_aged_by_an_earlier_record(void **s
     wait_for(&r.c, &write, 0);
     settle(&r.c);
     kill_all(&r.c);
+    slow_down_records(&r.c, false);
     start_node(&r.c, id % 3 + 1);
     start_node(&r.c, (id + 1) % 3 + 1);
     assert_true(world_get(&r.c.worlds[primary(&r.c)], "late", &value));
     cluster_destroy(&r.c);
 }
 
-/* The same with a new term in between, which no follower has recorded yet. */
+/* The same with a new term in between, and records that are restored from before it. */
 static void a_record_of_an_earlier_term_proves_nothing(void **state)
 {
+    struct vxc_time_record old[NODES_MAX + 1];
     struct vxc_slice value;
     struct write write;
     struct run r;
@@ -334,7 +415,7 @@ static void a_record_of_an_earlier_term_proves_nothing(void **state)
     start(&r, 3);
     id = primary(&r.c);
     for (uint64_t i = 1; i <= 3; i++) {
-        r.c.worlds[i].record_is_slow = true;
+        old[i] = r.c.worlds[i].record;
     }
     crash(&r.c, id);
     r.c.worlds[id].boot++;
@@ -351,9 +432,35 @@ static void a_record_of_an_earlier_term_proves_nothing(void **state)
     wait_for(&r.c, &write, 0);
     settle(&r.c);
     kill_all(&r.c);
+    for (uint64_t i = 1; i <= 3; i++) {
+        r.c.worlds[i].record = old[i];
+        r.c.worlds[i].record_is_pending = true;
+        world_complete_record(&r.c.worlds[i]);
+    }
     start_node(&r.c, id % 3 + 1);
     start_node(&r.c, (id + 1) % 3 + 1);
     assert_true(world_get(&r.c.worlds[primary(&r.c)], "late", &value));
+    cluster_destroy(&r.c);
+}
+
+/* A power failure can bring back the record before the latest, for which the delays add up. */
+static void an_entry_that_is_late_only_for_the_replaced_record_waits_too(void **state)
+{
+    struct run r;
+
+    (void)state;
+    start(&r, 3);
+    const uint64_t id = primary(&r.c);
+    struct world *follower = &r.c.worlds[another(&r.c, id)];
+
+    turns(&r.c, VXC_TIME_RECORD_SPAN_MS / 2 / TURN_MS);
+    follower->record_waits = 0;
+    for (uint64_t waits = 0; waits <= 1; waits++) {
+        follower->suspended_ns += (uint64_t)VXC_TIME_RECORD_SLACK_MS * 2 / 3 * 1000000;
+        put(&r.c, id, "other", "v");
+        settle(&r.c);
+        assert_int_equal(follower->record_waits, waits);
+    }
     cluster_destroy(&r.c);
 }
 
@@ -528,9 +635,13 @@ int main(void)
         cmocka_unit_test(time_without_a_quorum_counts),
         cmocka_unit_test(downtime_within_a_boot_counts),
         cmocka_unit_test(followers_that_were_killed_under_load_count_the_downtime),
+        cmocka_unit_test(followers_that_were_killed_while_writing_the_record_count_the_downtime),
+        cmocka_unit_test(a_record_that_is_a_term_ahead_of_the_log_counts_the_downtime),
+        cmocka_unit_test(a_slow_record_delays_the_entry_but_not_the_loop),
         cmocka_unit_test(restarts_without_a_quorum_keep_the_downtime),
         cmocka_unit_test(an_entry_that_arrives_late_is_not_aged_by_an_earlier_record),
         cmocka_unit_test(a_record_of_an_earlier_term_proves_nothing),
+        cmocka_unit_test(an_entry_that_is_late_only_for_the_replaced_record_waits_too),
         cmocka_unit_test(a_reboot_counts_only_if_the_wall_clock_is_trusted),
         cmocka_unit_test(a_wall_clock_that_is_set_while_the_node_runs_has_no_effect),
         cmocka_unit_test(a_primary_is_ready_only_after_all_overdue_entries_have_expired),

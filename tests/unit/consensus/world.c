@@ -4,6 +4,7 @@
 #include "base/budget.h"
 #include "base/check.h"
 #include "base/limits.h"
+#include "consensus/replica_internal.h"
 
 #include <glob.h>
 #include <poll.h>
@@ -105,22 +106,41 @@ static FILE *open_record(const struct world *world, const char *mode)
     return file;
 }
 
+void world_complete_record(struct world *world)
+{
+    FILE *file;
+
+    if (!world->record_is_pending) {
+        return;
+    }
+    world->record_is_pending = false;
+    file = open_record(world, "r+");
+    file = file != NULL ? file : open_record(world, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(&world->record, sizeof world->record, 1, file), 1);
+    assert_int_equal(fclose(file), 0);
+}
+
 static bool store_record(void *data, const struct vxc_time_record *record, bool wait)
 {
     struct world *world = data;
-    FILE *file;
 
-    if (!wait && world->record_is_slow) {
+    if (!wait && world->record_is_pending) {
         return false;
     }
     world->record_writes++;
     world->record_waits += wait;
-    file = open_record(world, "r+");
-    file = file != NULL ? file : open_record(world, "w");
-    assert_non_null(file);
-    assert_int_equal(fwrite(record, sizeof *record, 1, file), 1);
-    assert_int_equal(fclose(file), 0);
+    world->record = *record;
+    world->record_is_pending = true;
+    if (wait || !world->record_is_slow) {
+        world_complete_record(world);
+    }
     return true;
+}
+
+static bool is_storing_record(void *data)
+{
+    return ((const struct world *)data)->record_is_pending;
 }
 
 static struct vxc_time_options time_options(struct world *world)
@@ -128,7 +148,8 @@ static struct vxc_time_options time_options(struct world *world)
     struct vxc_time_options options = {.boot_id = {world->boot},
                                        .trust_wall_clock = world->trusts_wall_clock,
                                        .data = world,
-                                       .store = store_record};
+                                       .store = store_record,
+                                       .is_storing = is_storing_record};
     FILE *file = open_record(world, "r");
 
     if (file != NULL) {
@@ -423,6 +444,14 @@ void world_destroy(struct world *world)
 
 /* ---- turns ---- */
 
+/* Entries that wait for the time record stay in memory. */
+static void sync_log(struct world *world)
+{
+    if (!world->record_is_pending || !vxc_replica_awaits_record(world->replica)) {
+        vxc_log_sync(world->log);
+    }
+}
+
 void world_turn(struct world *world, uint64_t ms)
 {
     uint64_t wait_ms = vxc_replica_turn(world->replica);
@@ -433,7 +462,7 @@ void world_turn(struct world *world, uint64_t ms)
         vxc_replica_invariant(world->replica);
     }
     if (world->options.lockstep) {
-        vxc_log_sync(world->log);
+        sync_log(world);
         vxc_replica_on_log(world->replica);
         wait_ms = 0;
     }

@@ -36,7 +36,9 @@ struct world {
     int64_t wall_error_us;
     uint8_t boot; /* the boot id; 0 = unknown */
     bool trusts_wall_clock;
-    bool record_is_slow; /* writes of the time record that nobody waits for never complete */
+    bool record_is_slow; /* background writes of the time record need world_complete_record() */
+    bool record_is_pending;
+    struct vxc_time_record record;
     uint64_t record_writes, record_waits;
     uint64_t random;
     struct vxc_clock clock;
@@ -86,6 +88,8 @@ char *world_snapshot(struct world *world);
 /* Ends this life (cleanly, unseen) and makes a folder from world_snapshot() the next one's. */
 void world_continue_from(struct world *world, char *folder);
 void world_destroy(struct world *world);
+/* Completes the background write of the time record, if one is pending. */
+void world_complete_record(struct world *world);
 
 /* One loop turn: waits for log and store a little, then moves the clock by `ms`. */
 void world_turn(struct world *world, uint64_t ms);

@@ -1,5 +1,6 @@
 vxc_test(node address SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
-vxc_test(node clock_file LINK vxc_node Threads::Threads -Wl,--wrap=vxc_disk_write)
+vxc_test(node clock_file LINK vxc_node Threads::Threads
+    -Wl,--wrap=vxc_disk_write,--wrap=vxc_loop_wake)
 vxc_test(node config SYSTEM LINK vxc_node)
 vxc_test(node founding LINK vxc_node)
 vxc_test(node installer LINK vxc_node)

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "node/data/clock_file.h"
 
+#include "net/loop.h"
 #include "storage/disk/disk.h"
 
 #include <fcntl.h>
@@ -16,14 +17,18 @@
 
 #include <cmocka.h>
 
-static const struct vxc_time_record record = {
-    .time_ms = 1, .reading = {{2}, 3, 4}, .entry = {5, 6, 7, true}, .primary_term = 8};
+static const struct vxc_time_record record = {.time_ms = 1,
+                                              .reading = {{2}, 3, 4},
+                                              .entry = {5, 6, 7, true},
+                                              .primary_term = 8,
+                                              .preceding = {9, 10}};
 
 static struct vxc_identity identity;
 static char path[1200];
 static struct vxc_clock_file *file;
 static struct vxc_time_options options;
 
+static unsigned wakes;
 static bool disk_is_full;
 static sem_t disk; /* taken while it hangs */
 
@@ -36,12 +41,20 @@ int __wrap_vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size
     return disk_is_full ? VXC_ENOSPC : __real_vxc_disk_write(fd, offset, data, size);
 }
 
+__typeof__(vxc_loop_wake) __wrap_vxc_loop_wake;
+
+void __wrap_vxc_loop_wake(struct vxc_loop *loop)
+{
+    (void)loop;
+    wakes++;
+}
+
 /* Returns whether the start found the record. */
 static bool restart(void)
 {
     vxc_clock_file_close(file);
     identity.life++;
-    assert_int_equal(vxc_clock_file_open(&identity, &file, NULL), 0);
+    assert_int_equal(vxc_clock_file_open(&identity, NULL, &file, NULL), 0);
     options = vxc_clock_file_options(file, false);
     return options.record.entry.term == record.entry.term;
 }
@@ -85,6 +98,7 @@ static void the_record_survives_starts_that_store_nothing(void **state)
     assert_int_equal(options.record.entry.stamp_ms, record.entry.stamp_ms);
     assert_true(options.record.entry.compacted);
     assert_int_equal(options.record.primary_term, record.primary_term);
+    assert_memory_equal(&options.record.preceding, &record.preceding, sizeof record.preceding);
 }
 
 static void a_start_of_an_older_release_invalidates_the_record(void **state)
@@ -152,8 +166,10 @@ static void a_periodic_write_does_not_wait_for_the_disk(void **state)
     (void)sem_wait(&disk);
     assert_true(options.store(options.data, &next, false));
     assert_false(options.store(options.data, &record, false));
+    assert_true(options.is_storing(options.data));
     (void)sem_post(&disk);
     assert_true(restart());
+    assert_int_equal(wakes, 1);
     assert_int_equal(options.record.time_ms, 100);
 }
 
