@@ -9,6 +9,7 @@ enum {
     VOTERS_MIN = 3,          /* nobody who lives is removed from so few */
     INTERRUPTED_MS_MAX = 20, /* from a change that was asked for to a crash in the middle of it */
     UNHEARD_MS_MAX = 1000,
+    PROMOTION_POLL_US = 50,     /* less than an entry needs to reach a member's disk */
     STATE_LOSS_PER_MILLE = 400, /* of the losses: only the state, which a peer replaces */
 };
 
@@ -107,10 +108,52 @@ static void interrupt(struct world *world, struct node *primary, uint64_t unhear
     }
 }
 
+static bool lists_as_voter(const struct node *node, uint64_t id)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_replica_members(node->replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id == id) {
+            return members[i].role == VXC_MEMBER_VOTER;
+        }
+    }
+    return false;
+}
+
+static void on_loss(struct world *world, void *subject, uint64_t number)
+{
+    (void)number;
+    if (!world->healed && node_primary(world) == subject) {
+        members_lose(world, subject);
+    }
+}
+
+/* The member answers the roll call but misses its promotion, and the next election needs its vote.
+ */
+static void hide_promotion(struct world *world, void *subject, uint64_t polls)
+{
+    struct node *member = subject;
+    struct node *primary = node_primary(world);
+
+    if (primary == NULL || world->healed || polls == 0) {
+        return;
+    }
+    if (!lists_as_voter(primary, member->id)) {
+        sim_after(world, PROMOTION_POLL_US * SIM_US, hide_promotion, member, polls - 1);
+        return;
+    }
+    node_crash(member, NODE_KILLED);
+    sim_after(world, INTERRUPTED_MS_MAX * SIM_MS, on_loss, primary, 0);
+}
+
 static void carry_out(struct world *world, struct node *primary, struct wish wish)
 {
     if (world->restless && sim_chance(&world->members, 500)) {
         interrupt(world, primary, wish.id);
+    } else if (world->restless && wish.kind == CHANGE_PROMOTE && sim_chance(&world->members, 300)) {
+        hide_promotion(world, &world->nodes[wish.id],
+                       INTERRUPTED_MS_MAX * 1000 / PROMOTION_POLL_US);
     }
     if (node_run(primary, ask, &wish)) {
         sim_trace(world, SIM_TRACE_CHANGE, (uint64_t)wish.kind, wish.id, (uint64_t)-wish.code, 0);
