@@ -209,10 +209,14 @@ static void check_lag(const struct vxc_replica *replica)
 
 static void scan(const struct vxc_replica *replica)
 {
+    const struct vxc_log *log = replica->options.log;
     const struct vxc_log_base *committed = &replica->freeze.committed;
+    const uint64_t term = vxc_log_term(log, committed->index);
 
-    /* Startup rejects a state that is not a prefix of the log. */
-    vxc_check(vxc_log_term(replica->options.log, committed->index) == committed->term);
+    /* Startup rejects a state that is not a prefix of the log. A repaired state can end right
+     * before the trailing log, which does not know that entry's term. */
+    vxc_check(term == committed->term ||
+              (term == 0 && committed->index + 1 == vxc_log_first_index(log)));
     if (!replica->restart_engine && !vxc_engine_installing(replica->engine)) {
         check_configuration(replica);
     }
