@@ -35,20 +35,27 @@ public final class Bundle {
         String directory = "io/bop/vxc/node/" + System.getProperty("os.arch").replace("amd64", "x86_64") + "/";
         try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {
             out.setLevel(Deflater.NO_COMPRESSION);
-            out.putNextEntry(new ZipEntry(directory + "vxcd"));
-            out.write(program);
-            out.putNextEntry(new ZipEntry(directory + "SHA256SUMS"));
-            out.write((sha256(new byte[0]) + "  vxc\n" + hash + "  vxcd\n").getBytes(UTF_8));
+            add(out, directory + "vxcd", program);
+            add(out, directory + "SHA256SUMS", (sha256(new byte[0]) + "  vxc\n" + hash + "  vxcd\n").getBytes(UTF_8));
+            // Enough to select and unpack the portable node. The lines end as in a build on Windows.
+            add(out, "io/bop/vxc/node/jvm/vxcd.jar", program);
+            add(out, "io/bop/vxc/node/jvm/SHA256SUMS", (hash + "  vxcd.jar\r\n").getBytes(UTF_8));
+            add(out, "io/bop/vxc/node/jvm/jvm.options", "-Xss1m\r\n-Xms8m\r\n".getBytes(UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    private static void add(ZipOutputStream out, String name, byte[] content) throws IOException {
+        out.putNextEntry(new ZipEntry(name));
+        out.write(content);
+    }
+
     /** Runs the task with the jar on the thread's context class path, where the jar remains readable afterward. */
     public <T> T onClassPath(Supplier<T> task) {
         ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try {
-            Thread.currentThread().setContextClassLoader(new URLClassLoader(new URL[] {jar.toUri().toURL()}, before));
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, before)) {
+            Thread.currentThread().setContextClassLoader(loader);
             return task.get();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -14,14 +14,20 @@ public final class BundledVxc {
      * @throws IllegalStateException if the jar has no program for this platform
      */
     public static Path unpack() throws IOException {
-        String system = System.getProperty("os.name");
-        String processor = System.getProperty("os.arch");
-        if (!BundledProgram.runsOn(system, processor)) {
-            throw new IllegalStateException("the bundled vxc does not run on " + system + " (" + processor + "): it"
-                    + " needs Linux on x86-64 or arm64. Run this jar in a Linux container or in WSL 2, or use the vxc"
-                    + " of the container image (see docs/containers.md)");
+        String platform = System.getProperty("os.name") + " (" + System.getProperty("os.arch") + ")";
+        String architecture = BundledProgram.architecture(System::getProperty);
+        if (architecture == null) {
+            throw new IllegalStateException("the bundled vxc does not run on " + platform + ": it needs Linux on"
+                    + " x86-64 or arm64. Run this jar in a Linux container or in WSL 2, or use the vxc of the container"
+                    + " image (see docs/containers.md). The Java client, io.bop:vxc-client, reads and writes the data"
+                    + " of an embedded node on every platform (see docs/java.md)");
         }
-        return new BundledProgram(BundledVxc.class.getClassLoader(), "io/bop/vxc/cli/", "vxc")
-                .unpack(null, null, new Directories(System::getenv, System::getProperty), System.err::println);
+        BundledProgram program =
+                BundledProgram.find(BundledVxc.class.getClassLoader(), "io/bop/vxc/cli/" + architecture + "/", "vxc");
+        if (program == null) {
+            throw new IllegalStateException("this artifact was built without vxc for " + platform
+                    + ". To include it, run tools/package static and then tools/up vertx");
+        }
+        return program.unpack(new Directories(System::getenv, System::getProperty));
     }
 }

@@ -20,112 +20,86 @@ import java.nio.file.StandardCopyOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Properties;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
-/** The vxcd in the artifact io.bop:vxc-node. It is read as a stream, so the jar may be nested in another. Immutable. */
+/**
+ * A program in an artifact: a native one, or a runnable jar. It is read as a stream, so the artifact may be nested in
+ * another jar. Immutable.
+ */
 final class BundledProgram {
     /** Builds kept in a directory: applications with different releases may alternate. */
     static final int BUILDS_KEPT = 3;
+    static final String CHECKSUMS = "SHA256SUMS";
 
-    private static final String RESOURCES = "io/bop/vxc/node/";
     /** Hexadecimal digits of the SHA-256 in a file name; the whole hash is verified before each use. */
     private static final int NAME_DIGITS = 16;
     private static final int BLOCK_SIZE = 64 << 10;
     private static final int INSTALL_ATTEMPTS_MAX = 10;
     private static final String PARTIAL = "partial";
-    private static final String DESCRIPTOR = "META-INF/maven/io.bop/vxc-vertx-common/pom.properties";
+    private static final String JAR = ".jar";
 
-    /** By name. The class loader is not kept, because a server may outlive the application that started it. */
-    private final Map<String, URL> urls = new HashMap<>();
-    private final String root; // the resource directory that holds those of the architectures
+    private final String resources; // the directory of both URLs
     private final String name;
+    private final String extension; // JAR or ""
+    private final URL content;
+    private final URL checksums;
 
-    /** io.bop:vxc-cli uses this class for vxc. */
-    BundledProgram(ClassLoader loader, String root, String name) {
-        this.root = root;
-        this.name = name;
-        for (String resource : Arrays.asList(root + "x86_64/" + name, root + "x86_64/SHA256SUMS",
-                root + "aarch64/" + name, root + "aarch64/SHA256SUMS", DESCRIPTOR)) {
-            urls.put(resource, loader.getResource(resource));
-        }
+    private BundledProgram(String resources, String fileName, URL content, URL checksums) {
+        this.resources = resources;
+        this.content = content;
+        this.checksums = checksums;
+        extension = fileName.endsWith(JAR) ? JAR : "";
+        name = fileName.substring(0, fileName.length() - extension.length());
     }
 
-    /** Returns null if the artifact is neither on the application's class path nor on ours. */
-    static BundledProgram find() {
-        for (ClassLoader loader : Arrays.asList(Thread.currentThread().getContextClassLoader(),
-                BundledProgram.class.getClassLoader())) {
-            if (loader != null && (loader.getResource(RESOURCES + "x86_64/SHA256SUMS") != null
-                    || loader.getResource(RESOURCES + "aarch64/SHA256SUMS") != null)) {
-                return new BundledProgram(loader, RESOURCES, "vxcd");
-            }
-        }
-        return null;
+    /** Returns the program in a resource directory, or null if there is no such directory. */
+    static BundledProgram find(ClassLoader loader, String resources, String fileName) {
+        URL checksums = loader.getResource(resources + CHECKSUMS);
+        return checksums == null ? null
+                : new BundledProgram(resources, fileName, loader.getResource(resources + fileName), checksums);
     }
 
-    /**
-     * Returns the resource directory for a platform, given as the properties os.name and os.arch.
-     *
-     * @throws IllegalStateException if there is none
-     */
-    String resourcesFor(String system, String processor) {
-        String directory = root + processor.replace("amd64", "x86_64").replace("arm64", "aarch64") + "/";
-        if (!runsOn(system, processor)) {
-            throw new IllegalStateException("the bundled vxcd does not run on " + system + " (" + processor
-                    + "): it needs Linux on x86-64 or arm64. Build and load the container image (see"
-                    + " docs/containers.md), and run\n    " + imageCommand(version())
-                    + "\nThen start the application with -Dvxc.endpoints=127.0.0.1:7400, or set"
-                    + " VERTX_CLUSTER_ENDPOINTS=127.0.0.1:7400");
-        }
-        if (urls.get(directory + "SHA256SUMS") == null) {
-            throw new IllegalStateException("this artifact was built without " + name + " for " + processor
-                    + ". To include both architectures, run tools/package static and then tools/up vertx");
-        }
-        return directory;
+    /** Returns the directory of native programs for the properties os.name and os.arch, or null if none are built. */
+    static String architecture(UnaryOperator<String> properties) {
+        String processor = properties.apply("os.arch").replace("amd64", "x86_64").replace("arm64", "aarch64");
+        return properties.apply("os.name").equals("Linux") && processor.matches("x86_64|aarch64") ? processor : null;
     }
 
-    static boolean runsOn(String system, String processor) {
-        return system.equals("Linux") && processor.matches("amd64|x86_64|arm64|aarch64");
-    }
-
-    static String imageCommand(String version) {
-        return "docker run -d --name vertx-cluster -p 127.0.0.1:7400:7400 -v vertx-cluster:/var/lib/vertx-cluster"
-                + " vertx-cluster:" + version
-                + " --host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --advertise 127.0.0.1:7400";
-    }
-
-    private String version() {
-        Properties descriptor = new Properties();
-        try (InputStream in = open(DESCRIPTOR)) {
-            descriptor.load(in);
-        } catch (IOException e) {
-            // A repackaged jar may lack it.
-        }
-        return descriptor.getProperty("version", "VERSION");
+    /** Like the other method, for a program that has neither settings nor data. */
+    Path unpack(Directories directories) throws IOException {
+        return unpack(new ArrayList<>(), directories, "", reason -> { });
     }
 
     /**
-     * Returns the executable file, unpacked into the first directory that allows it.
+     * Returns the program's file, unpacked into the first directory that allows it.
      *
      * @param configured the preferred directory, or null
-     * @param besideData the second choice, or null for a program without data
+     * @param besideData the second choice, or null
      */
     Path unpack(String configured, Path besideData, Directories directories, Consumer<String> warn)
             throws IOException {
-        String resources = resourcesFor(System.getProperty("os.name"), System.getProperty("os.arch"));
-        String hash = expectedHash(resources);
-        List<Candidate> candidates = new ArrayList<>();
+        List<Candidate> preferred = new ArrayList<>();
         if (configured != null) {
-            candidates.add(() -> Directories.personal(Paths.get(configured).toAbsolutePath()));
+            preferred.add(() -> Directories.personal(Paths.get(configured).toAbsolutePath()));
         }
         if (besideData != null) {
-            candidates.add(() -> Directories.unlessForeign(besideData));
+            preferred.add(() -> Directories.unlessForeign(besideData));
         }
+        return unpack(preferred, directories, "server.unpackDirectory or ", fallback -> {
+            if (configured != null) {
+                warn.accept("cannot use server.unpackDirectory, so vxcd runs from " + fallback);
+            }
+        });
+    }
+
+    /** @param onFallback receives the directory and the reason if the first candidate is unusable */
+    private Path unpack(List<Candidate> candidates, Directories directories, String setting,
+            Consumer<String> onFallback) throws IOException {
+        String hash = expectedHash();
         candidates.add(directories::cache);
         candidates.add(() -> Directories.createPrivate(Directories.personal(directories.temporaryRoot()))
                 .resolve("bin"));
@@ -134,10 +108,9 @@ final class BundledProgram {
             Path directory = null;
             try {
                 directory = candidate.get();
-                Path program = unpack(resources, hash, Directories.createPrivate(directory));
-                if (configured != null && !reasons.isEmpty()) {
-                    warn.accept("cannot use server.unpackDirectory, so vxcd runs from " + directory + ": "
-                            + reasons.get(0));
+                Path program = unpack(hash, Directories.createPrivate(directory));
+                if (!reasons.isEmpty()) {
+                    onFallback.accept(directory + ": " + reasons.get(0));
                 }
                 return program;
             } catch (CorruptJar e) {
@@ -148,14 +121,18 @@ final class BundledProgram {
                         ? reason : directory + ": " + reason);
             }
         }
-        throw new IOException("cannot unpack the bundled " + name + "; set "
-                + (besideData == null ? "" : "server.unpackDirectory or ") + "XDG_CACHE_HOME to a"
-                + " writable directory that allows execution:\n    " + String.join("\n    ", reasons));
+        throw new IOException("cannot unpack the bundled " + name + "; set " + setting + "XDG_CACHE_HOME to a writable"
+                + " directory" + (isNative() ? " that allows execution" : "") + ":\n    "
+                + String.join("\n    ", reasons));
+    }
+
+    private boolean isNative() {
+        return extension.isEmpty();
     }
 
     /** The lock only protects the removal of files. Nobody waits for it, because its holder may be paused. */
-    private Path unpack(String resources, String hash, Path directory) throws IOException {
-        Path program = directory.resolve(name + "-" + hash.substring(0, NAME_DIGITS));
+    private Path unpack(String hash, Path directory) throws IOException {
+        Path program = directory.resolve(name + "-" + hash.substring(0, NAME_DIGITS) + extension);
         try (LockFile lock = LockFile.open(directory.resolve("lock"))) {
             boolean exclusive = lock.tryLockAll();
             if (exclusive) {
@@ -165,8 +142,8 @@ final class BundledProgram {
                 program.toFile().setLastModified(System.currentTimeMillis()); // only orders the removal of builds
                 return program;
             }
-            freeDiskSpace(resources, program);
-            install(resources, hash, program);
+            freeDiskSpace(program);
+            install(hash, program);
             if (exclusive) {
                 List<Path> others = list(directory, name + "-");
                 others.remove(program);
@@ -177,12 +154,12 @@ final class BundledProgram {
     }
 
     /** On a full disk, removes other builds and an untrusted copy of this one, but only if that frees enough. */
-    private void freeDiskSpace(String resources, Path program) throws IOException {
+    private void freeDiskSpace(Path program) throws IOException {
         List<Path> builds = list(program.getParent(), name + "-");
         if (builds.isEmpty()) {
             return;
         }
-        long missing = sizeOf(resources + name) - program.getParent().toFile().getUsableSpace();
+        long missing = size() - program.getParent().toFile().getUsableSpace();
         if (builds.remove(program)) {
             builds.add(0, program);
         }
@@ -195,15 +172,21 @@ final class BundledProgram {
         }
     }
 
-    /** Starts over if the holder of the lock takes the partial file for the remains of a crash, and removes it. */
-    private void install(String resources, String hash, Path program) throws IOException {
+    /**
+     * Starts over if the holder of the lock takes the partial file for the remains of a crash, and removes it. Another
+     * JVM may have installed the program meanwhile, and Windows does not replace a file that is in use.
+     */
+    private void install(String hash, Path program) throws IOException {
         for (int attempt = 1; ; attempt++) {
             Path partial = Files.createTempFile(program.getParent(), PARTIAL + "-", "", Directories.PRIVATE_EXECUTABLE);
             try {
-                write(resources, hash, partial);
+                write(hash, partial);
                 Files.move(partial, program, StandardCopyOption.ATOMIC_MOVE);
                 return;
             } catch (IOException e) {
+                if (isIntact(program, hash)) {
+                    return;
+                }
                 if (Files.exists(partial) || attempt == INSTALL_ATTEMPTS_MAX) {
                     throw e;
                 }
@@ -214,13 +197,13 @@ final class BundledProgram {
     }
 
     /** Does not flush the file: a copy that a power failure has damaged is replaced at the next start. */
-    private void write(String resources, String hash, Path file) throws IOException {
-        if (!Files.isExecutable(file)) {
+    private void write(String hash, Path file) throws IOException {
+        if (isNative() && !Files.isExecutable(file)) {
             throw new IOException("the file system does not allow execution (noexec)");
         }
-        try (InputStream in = open(resources + name); OutputStream out = Files.newOutputStream(file, WRITE)) {
+        try (InputStream in = openContent(); OutputStream out = Files.newOutputStream(file, WRITE)) {
             if (!hash.equals(sha256(in, out))) {
-                throw new CorruptJar(resources + name + " does not match its checksum");
+                throw new CorruptJar(resources + name + extension + " does not match its checksum");
             }
         }
     }
@@ -229,12 +212,12 @@ final class BundledProgram {
      * Whether the file can be run, and no other user can have changed it. A file that its group could once write is
      * never reused, whatever it contains: another user may still have it open.
      */
-    static boolean isTrusted(Path program) {
+    boolean isTrusted(Path program) {
         return Directories.isPrivate(program.getParent()) && Directories.isPrivate(program)
-                && Files.isRegularFile(program) && Files.isExecutable(program);
+                && Files.isRegularFile(program) && (!isNative() || Files.isExecutable(program));
     }
 
-    private static boolean isIntact(Path program, String hash) {
+    private boolean isIntact(Path program, String hash) {
         if (!isTrusted(program)) {
             return false;
         }
@@ -255,13 +238,13 @@ final class BundledProgram {
         return files;
     }
 
-    /** Removing the file of a running node does not affect it. */
+    /** A running node is not affected: its file either stays readable or, on Windows, is not removed. */
     private static void removeAll(List<Path> files) {
         files.forEach(Directories::removeTree);
     }
 
-    private long sizeOf(String resource) throws IOException {
-        try (InputStream in = open(resource)) {
+    private long size() throws IOException {
+        try (InputStream in = openContent()) {
             byte[] block = new byte[BLOCK_SIZE];
             long total = 0;
             for (int size = in.read(block); size >= 0; size = in.read(block)) {
@@ -271,21 +254,34 @@ final class BundledProgram {
         }
     }
 
-    private String expectedHash(String resources) throws IOException {
-        try (BufferedReader sums = new BufferedReader(new InputStreamReader(open(resources + "SHA256SUMS"), UTF_8))) {
-            for (String line = sums.readLine(); line != null; line = sums.readLine()) {
-                if (line.matches("[0-9a-f]{64} [ *]" + name)) {
-                    return line.substring(0, line.indexOf(' '));
-                }
+    private String expectedHash() throws IOException {
+        for (String line : lines(checksums, resources + CHECKSUMS)) {
+            if (line.matches("[0-9a-f]{64} [ *]" + Pattern.quote(name + extension))) {
+                return line.substring(0, line.indexOf(' '));
             }
         }
-        throw new CorruptJar(resources + "SHA256SUMS does not list " + name);
+        throw new CorruptJar(resources + CHECKSUMS + " does not list " + name + extension);
     }
 
-    private InputStream open(String name) throws IOException {
-        URL url = urls.get(name);
+    private InputStream openContent() throws IOException {
+        return open(content, resources + name + extension);
+    }
+
+    /** Reads a text resource, with any line terminators. */
+    static List<String> lines(URL url, String resource) throws IOException {
+        List<String> lines = new ArrayList<>();
+        try (BufferedReader in = new BufferedReader(new InputStreamReader(open(url, resource), UTF_8))) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                lines.add(line);
+            }
+        }
+        return lines;
+    }
+
+    /** @param url null if the resource was not found */
+    static InputStream open(URL url, String resource) throws IOException {
         if (url == null) {
-            throw new CorruptJar(name + " is missing");
+            throw new CorruptJar(resource + " is missing");
         }
         URLConnection connection = url.openConnection();
         connection.setUseCaches(false); // a cached jar would stay open

@@ -2,8 +2,8 @@ package io.bop.vxc.vertx.config;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -18,23 +18,21 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Comparator;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Chooses and creates the directories of the current user. None of them depends on the working directory. */
 final class Directories {
-    static final FileAttribute<?> PRIVATE_FILE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
-    static final FileAttribute<?> PRIVATE_EXECUTABLE = PosixFilePermissions.asFileAttribute(OWNER_ONLY);
+    static final FileAttribute<?>[] PRIVATE_FILE = Platform.mode("rw-------");
+    static final FileAttribute<?>[] PRIVATE_EXECUTABLE = Platform.mode("rwx------");
 
+    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
     private static final String NAME = "vertx-cluster";
     private static final String THROWAWAY_PREFIX = "vxcd-";
     private static final String THROWAWAY_DATA = "data";
+
+    private static volatile Integer knownUid; // null until it is needed
 
     private final UnaryOperator<String> environment;
     private final UnaryOperator<String> properties;
@@ -80,15 +78,16 @@ final class Directories {
 
     /** A disk that is full or has become read-only is an error: another directory would hide the data. */
     private Path state() throws IOException {
-        Path state = base("XDG_STATE_HOME", ".local/state").resolve(NAME);
+        Path state = base("XDG_STATE_HOME", ".local/state", "Library/Application Support").resolve(NAME);
         Path existing = state;
-        while (!Files.exists(existing)) {
+        while (!Files.exists(existing) && existing.getParent() != null) { // on Windows, a drive may be missing
             existing = existing.getParent();
         }
         if (!Files.isDirectory(existing) || !Files.isWritable(existing) && !existing.equals(state)) {
             throw new UnusableHome(existing + " is not a writable directory");
         }
-        if (uid() == 0 && ownerOf(existing) != 0) { // as under sudo -E: root's files would lock that user out
+        // As under sudo -E: root's files would lock that user out.
+        if (Platform.POSIX && uid() == 0 && isForeign(existing)) {
             throw new UnusableHome(existing + " belongs to another user");
         }
         return existing.equals(state) ? state : Files.createDirectories(state, PRIVATE_EXECUTABLE);
@@ -96,7 +95,7 @@ final class Directories {
 
     /** Returns this product's directory in the user's cache, which may not exist yet. */
     Path cache() throws IOException {
-        return base("XDG_CACHE_HOME", ".cache").resolve(NAME);
+        return base("XDG_CACHE_HOME", ".cache", "Library/Caches").resolve(NAME);
     }
 
     Path temporaryRoot() {
@@ -105,27 +104,41 @@ final class Directories {
 
     /** Returns this user's subdirectory of a directory that users may share. */
     static Path personal(Path shared) throws IOException {
-        return shared.resolve(NAME + "-" + uid());
+        return shared.resolve(NAME + "-" + (Platform.POSIX ? uid() : System.getProperty("user.name")));
     }
 
-    /** The XDG Base Directory Specification declares relative paths invalid. */
-    private Path base(String variable, String belowHome) throws UnusableHome {
-        String given = environment.apply(variable);
-        if (given != null && given.startsWith("/")) {
-            return Paths.get(given);
+    /** The XDG variable applies on all systems. Its specification declares relative paths invalid. */
+    private Path base(String variable, String belowHome, String belowMacHome) throws UnusableHome {
+        String system = String.valueOf(properties.apply("os.name"));
+        Path given = absolute(environment.apply(variable));
+        if (given != null) {
+            return given;
         }
-        String home = environment.apply("HOME");
-        home = home == null || home.isEmpty() ? properties.apply("user.home") : home;
-        if (home == null || !home.startsWith("/") || !Files.isDirectory(Paths.get(home))) {
-            throw new UnusableHome("the home directory \"" + home + "\" does not exist");
+        if (system.startsWith("Windows")) { // HOME is set only in some shells there
+            Path local = absolute(environment.apply("LOCALAPPDATA"));
+            return local != null ? local : home(null).resolve("AppData/Local");
         }
-        return Paths.get(home, belowHome);
+        return home(environment.apply("HOME")).resolve(system.startsWith("Mac") ? belowMacHome : belowHome);
+    }
+
+    private Path home(String given) throws UnusableHome {
+        String name = given == null || given.isEmpty() ? properties.apply("user.home") : given;
+        Path home = absolute(name);
+        if (home == null || !Files.isDirectory(home)) {
+            throw new UnusableHome("the home directory \"" + name + "\" does not exist");
+        }
+        return home;
+    }
+
+    /** Returns null unless the text is an absolute path. */
+    private static Path absolute(String text) {
+        return text != null && new File(text).isAbsolute() ? Paths.get(text) : null;
     }
 
     /**
      * Creates a directory of mode 0700, or verifies that an existing one is just as private. Access for the group,
      * which Kubernetes adds at each mount of a volume with {@code fsGroup}, is revoked; the group may have changed the
-     * contents meanwhile.
+     * contents meanwhile. On Windows, the directory is as private as its parent.
      */
     static Path createPrivate(Path directory) throws IOException {
         try {
@@ -135,12 +148,21 @@ final class Directories {
                 throw new FileSystemException(e.getFile(), null, "not a directory");
             }
         }
+        if (Platform.POSIX) {
+            makePrivate(directory);
+        } else if (!Files.isDirectory(directory)) {
+            throw new FileSystemException(directory.toString(), null, "is not a directory; remove it");
+        }
+        return directory;
+    }
+
+    private static void makePrivate(Path directory) throws IOException {
         PosixFileAttributes found =
                 Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
         String mode = PosixFilePermissions.toString(found.permissions());
         String problem = found.isSymbolicLink() ? "is a symbolic link; remove it"
                 : !found.isDirectory() ? "is not a directory; remove it"
-                : ownerOf(directory) != uid() ? "belongs to another user, " + found.owner().getName()
+                : isForeign(directory) ? "belongs to another user, " + found.owner().getName()
                 : !mode.endsWith("---") ? "is accessible to other users (" + mode + "); check its contents and run"
                         + " chmod 700 on it"
                 : null;
@@ -155,14 +177,13 @@ final class Directories {
             throw new FileSystemException(directory.toString(), null,
                     "is accessible to its group (" + mode + "), and the file system ignores chmod");
         }
-        return directory;
     }
 
     /** Whether this is a file or directory of the current user to which nobody else has access. */
     static boolean isPrivate(Path path) {
         try {
-            return OWNER_ONLY.containsAll(Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS))
-                    && ownerOf(path) == uid();
+            return !Platform.POSIX || !isForeign(path)
+                    && OWNER_ONLY.containsAll(Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
             return false;
         }
@@ -170,7 +191,7 @@ final class Directories {
 
     /** Returns this path or, if another user owns it, a sibling for the current user. A container's uid may change. */
     static Path unlessForeign(Path path) throws IOException {
-        return Files.exists(path, LinkOption.NOFOLLOW_LINKS) && ownerOf(path) != uid()
+        return Files.exists(path, LinkOption.NOFOLLOW_LINKS) && isForeign(path)
                 ? path.resolveSibling(path.getFileName() + "-" + uid()) : path;
     }
 
@@ -178,38 +199,38 @@ final class Directories {
     private static void removeAbandoned(Path created) {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(created.getParent(), THROWAWAY_PREFIX + "[0-9]*")) {
             for (Path other : all) {
-                removeIfAbandoned(other, created);
+                if (isAbandoned(other)) {
+                    removeTree(other);
+                }
             }
         } catch (IOException | RuntimeException e) {
             // The next start tries again.
         }
     }
 
-    private static void removeIfAbandoned(Path other, Path created) {
+    private static boolean isAbandoned(Path other) {
         NodeFiles files = new NodeFiles(other.resolve(THROWAWAY_DATA));
         try {
             // The log is created after its first owner has locked the lock file.
-            if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS) && ownerOf(other) == ownerOf(created)
-                    && Files.exists(files.log) && Files.exists(files.ownerLock)) {
-                try (LockFile lock = LockFile.open(files.ownerLock)) {
-                    if (lock.tryLockAll() && !files.isRunning()) {
-                        removeTree(other);
-                    }
-                }
+            if (!Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS) || isForeign(other) || !Files.exists(files.log)
+                    || !Files.exists(files.ownerLock)) {
+                return false;
+            }
+            try (LockFile lock = LockFile.open(files.ownerLock)) {
+                return lock.tryLockAll() && !files.isRunning();
             }
         } catch (IOException e) {
-            // Another process is removing it.
+            return false; // another process is removing it
         }
     }
 
+    /** What cannot be removed is left to the system's cleanup of temporary files. */
     static void removeTree(Path top) {
-        try (Stream<Path> paths = Files.walk(top)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).collect(Collectors.toList())) {
-                Files.deleteIfExists(path);
-            }
-        } catch (IOException | UncheckedIOException e) {
-            // The rest is left to the system's cleanup of temporary files.
+        File[] entries = Files.isDirectory(top, LinkOption.NOFOLLOW_LINKS) ? top.toFile().listFiles() : null;
+        for (File entry : entries == null ? new File[0] : entries) {
+            removeTree(entry.toPath());
         }
+        top.toFile().delete();
     }
 
     /** Some exceptions of java.nio.file name only the file. */
@@ -221,12 +242,32 @@ final class Directories {
         return e.getMessage() + cause;
     }
 
+    private static boolean isForeign(Path path) throws IOException {
+        return Platform.POSIX && ownerOf(path) != uid();
+    }
+
     private static int ownerOf(Path path) throws IOException {
         return (Integer) Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** The effective user id. In a container, the user may have no name. */
+    /** The effective user id. In a container, the user may have neither a name nor a writable directory. */
     private static int uid() throws IOException {
+        if (knownUid == null) {
+            knownUid = Platform.hasProc() ? uidInProc() : ownerOfNewFile();
+        }
+        return knownUid;
+    }
+
+    private static int ownerOfNewFile() throws IOException {
+        Path file = Files.createTempFile(NAME, null);
+        try {
+            return ownerOf(file);
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    private static int uidInProc() throws IOException {
         for (String line : Files.readAllLines(Paths.get("/proc/self/status"), ISO_8859_1)) {
             if (line.startsWith("Uid:")) {
                 return Integer.parseUnsignedInt(line.split("\\s+")[2]);

@@ -2,9 +2,9 @@ package io.bop.vxc.vertx.config;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -16,7 +16,11 @@ final class Launcher {
     private static final long MEMORY_MIB_MAX = 1024;
     /** The default --memory is the maximum heap divided by this. The heap reflects the container and its operator. */
     private static final int HEAP_DIVISOR = 4;
-    private static final File NULL_DEVICE = new File("/dev/null");
+    private static final File NULL_DEVICE = Platform.nullDevice();
+    /** They are meant for the application: a second JVM with its debug port or heap size would fail. */
+    private static final String JVM_VARIABLES = "(?i)JAVA_TOOL_OPTIONS|(JDK|OPENJ9|IBM)?_JAVA_OPTIONS";
+    /** Makes the portable node remove the directory of the owners' lock file when it exits after the last one. */
+    private static final String REMOVE_PROPERTY = "-Dvxcd.temporary=true";
     /** Arguments: a process id, how many tenths of a second to wait for its exit, and a directory or "". */
     private static final String CLEANUP = "trap '' HUP INT TERM; read -r line; kill \"$1\"; n=$2;"
             + " while [ -e \"/proc/$1/fd/0\" ] && [ $((n -= 1)) -gt 0 ]; do sleep 0.1; done;"
@@ -25,7 +29,9 @@ final class Launcher {
     private final ServerConfig config;
     private final NodeFiles files;
     private final Directories directories;
-    private Path unpacked; // reused for restarts, because a deployment may have replaced the jar
+    // Reused for restarts, because a deployment may have replaced the jar.
+    private Path unpacked;
+    private List<String> javaCommand;
 
     Launcher(ServerConfig config, NodeFiles files, Directories directories) {
         this.config = config;
@@ -35,27 +41,64 @@ final class Launcher {
 
     /** Unpacks the bundled program, if necessary. Call it immediately before {@link #startNode}. */
     void unpack(Consumer<String> warn) throws IOException {
-        if (config.bundled() != null && (unpacked == null || !BundledProgram.isTrusted(unpacked))) {
-            unpacked = config.bundled().unpack(config.unpackDirectory(), files.programs, directories, warn);
+        BundledProgram program = config.bundled() == null ? null : config.bundled().program(config.isPortable());
+        if (program == null || unpacked != null && program.isTrusted(unpacked)) {
+            return;
+        }
+        if (config.isPortable()) {
+            // Not beside the data: on Windows, others may be able to write there, and a jar in use cannot be removed.
+            javaCommand = config.bundled().javaCommand();
+            unpacked = program.unpack(config.unpackDirectory(), null, directories, warn);
+        } else {
+            unpacked = program.unpack(config.unpackDirectory(), files.programs, directories, warn);
         }
     }
 
     Process startNode(int port, NodeLog log, Consumer<String> warn) throws IOException {
-        String program = unpacked == null ? config.binary() : unpacked.toString();
-        List<String> command = new ArrayList<>(
-                Arrays.asList(program, "--data", files.data.toString(), "--port", String.valueOf(port)));
-        command.addAll(config.options());
-        command.addAll(config.arguments());
-        ProcessBuilder builder = new ProcessBuilder(command)
+        ProcessBuilder builder = new ProcessBuilder()
                 .redirectInput(NULL_DEVICE).redirectErrorStream(true).redirectOutput(output(log, warn));
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> !config.inherits(name));
+        List<String> command = builder.command();
+        if (config.isPortable()) {
+            preparePortable(builder);
+        } else {
+            Collections.addAll(command, unpacked == null ? config.binary() : unpacked.toString(),
+                    "--data", files.data.toString());
+        }
+        Collections.addAll(command, "--port", String.valueOf(port));
+        command.addAll(config.options());
+        command.addAll(config.arguments());
         environment.put("VERTX_CLUSTER_OWNER_LOCK", files.ownerLock.toString());
         // A variable would override the value in a configuration file.
         if (config.arguments().stream().noneMatch(argument -> argument.startsWith("--config"))) {
             environment.putIfAbsent("VERTX_CLUSTER_MEMORY", memoryMib(Runtime.getRuntime().maxMemory()) + "M");
         }
         return start(builder);
+    }
+
+    /**
+     * On Windows, the Java launcher converts its arguments to the system's code page, which may lack characters of the
+     * user's name. Variables and the working directory are not converted.
+     */
+    private void preparePortable(ProcessBuilder builder) {
+        builder.environment().keySet().removeIf(name -> name.matches(JVM_VARIABLES));
+        builder.environment().put(ServerConfig.variableOf("directory"), files.data.toString());
+        String jar = unpacked.toString();
+        if (jar.contains(File.pathSeparator) || !isInSystemEncoding(jar)) {
+            builder.directory(unpacked.getParent().toFile());
+            jar = unpacked.getFileName().toString();
+        }
+        builder.command().addAll(javaCommand);
+        if (config.isTemporary()) {
+            builder.command().add(REMOVE_PROPERTY);
+        }
+        Collections.addAll(builder.command(), "-jar", jar);
+    }
+
+    private static boolean isInSystemEncoding(String text) {
+        String encoding = System.getProperty("sun.jnu.encoding", "US-ASCII");
+        return Charset.isSupported(encoding) && Charset.forName(encoding).newEncoder().canEncode(text);
     }
 
     /** On a full disk, only a running node lets the application delete data. */
@@ -88,6 +131,7 @@ final class Launcher {
     /**
      * Starts a shell that stops the running node and removes a temporary directory when this JVM has exited and so has
      * closed the shell's input. Unlike a shutdown hook, it runs after the hook that closes Vert.x, and after kill -9.
+     * The portable node needs none, because it does both itself.
      */
     Process startCleanup() throws IOException {
         return start(new ProcessBuilder("/bin/sh", "-c", CLEANUP, "cleanup", String.valueOf(files.pid()),

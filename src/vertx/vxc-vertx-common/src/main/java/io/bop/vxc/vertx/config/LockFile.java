@@ -108,6 +108,18 @@ final class LockFile implements AutoCloseable {
         return locked;
     }
 
+    /**
+     * Whether another process holds an exclusive lock on this byte of a file in which this JVM holds no locks. The test
+     * takes a shared lock, so that two tests do not see each other.
+     */
+    static boolean isLockedExclusively(Path path, long position) throws IOException {
+        synchronized (JVM_MONITOR) {
+            try (FileChannel file = FileChannel.open(path); FileLock lock = file.tryLock(position, 1, true)) {
+                return lock == null;
+            }
+        }
+    }
+
     /** Releases the lock that begins at this position, if there is one. */
     void unlock(long position) throws IOException {
         synchronized (JVM_MONITOR) {
@@ -166,9 +178,11 @@ final class LockFile implements AutoCloseable {
         return true;
     }
 
+    /** Returns null if the file does not exist. Windows has no file keys, so a file's name stands for it there. */
     private static Object keyOf(Path path) {
         try {
-            return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+            Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+            return key != null ? key : path.toAbsolutePath();
         } catch (IOException e) {
             return null;
         }

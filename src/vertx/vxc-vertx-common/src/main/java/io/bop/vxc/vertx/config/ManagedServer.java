@@ -19,7 +19,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * A supervised vxcd child process: the bundled one, or the one that {@code server.binary} names.
+ * A supervised vxcd child process: the bundled one, native or portable, or the one that {@code server.binary} names.
  *
  * <p>Callers that name the same directory share a vxcd, also across JVMs and class loaders. So do callers in one JVM
  * that have the same settings and a temporary directory. The first {@link #acquire} starts it, the remaining users
@@ -86,8 +86,8 @@ public final class ManagedServer {
     private static ManagedServer acquire(ServerConfig config, Log log, long timeoutMs, String setting,
             CompletionStage<?> abandoned) {
         long begunNs = System.nanoTime();
-        if (config.bundled() != null) {
-            config.bundled().resourcesFor(System.getProperty("os.name"), System.getProperty("os.arch"));
+        if (config.isPortable()) {
+            config.bundled().requirePortableRuntime();
         }
         ManagedServer server = share(config, log);
         boolean acquired = false;

@@ -16,6 +16,9 @@ import java.nio.file.attribute.FileTime;
  * one thread at a time.
  */
 final class NodeFiles {
+    /** The byte of the file "lock" that a node locks while it has the directory. Release 0.2.0 only has flock(). */
+    private static final long NODE_LOCK_POSITION = 1L << 30;
+
     final Path data;
     final Path log;
     final Path ownerLock;
@@ -26,6 +29,9 @@ final class NodeFiles {
     private final Path nodeLock;
     /** The entry in /proc through which the node was last seen to have nodeLock open, or null. */
     private Path descriptor;
+    private final boolean hasProc = Platform.hasProc();
+    /** Without /proc: the process id and start time in nodeLock when it was last seen unlocked. */
+    private String exitedNode;
 
     NodeFiles(Path data) {
         this.data = data;
@@ -37,19 +43,40 @@ final class NodeFiles {
     }
 
     /**
-     * Whether a visible process has the directory. Java cannot test the node's flock(), and a process id alone may have
-     * been reused, so this checks that the process has the file open.
+     * Whether a visible process has the directory. A process id alone may have been reused, so this checks that the
+     * process has the lock file open. That works with every release, and unlike a test of the lock, it cannot block a
+     * node if this JVM is paused.
      */
     boolean isRunning() {
+        if (!hasProc) {
+            return isLocked();
+        }
         if (descriptor == null || !isSameFile(descriptor, nodeLock)) {
             descriptor = descriptorOf(nodeLock);
         }
         return descriptor != null;
     }
 
-    /** Whether the node stops when its last owner leaves. Releases before 0.2.0 and nodes started by hand do not. */
+    /** A new node counts once it has written its process id, which invalidates the address of its predecessor. */
+    private boolean isLocked() {
+        String node = pid() + " " + startTime();
+        try {
+            if (LockFile.isLockedExclusively(nodeLock, NODE_LOCK_POSITION)) {
+                return !node.equals(exitedNode);
+            }
+            exitedNode = node;
+            return false;
+        } catch (IOException e) {
+            return false; // no node has run yet
+        }
+    }
+
+    /**
+     * Whether the node stops when its last owner leaves. Releases before 0.2.0 and nodes started by hand do not. Where
+     * there is no /proc, those releases do not run, and a node started by hand shows by not writing to the log.
+     */
     boolean watchesOwners() {
-        return descriptorOf(ownerLock) != null;
+        return hasProc ? descriptorOf(ownerLock) != null : isLocked() && modified(log).compareTo(startTime()) >= 0;
     }
 
     /** The process id of the node that started last, or 0. */

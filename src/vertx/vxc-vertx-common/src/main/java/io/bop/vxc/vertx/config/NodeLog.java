@@ -68,7 +68,7 @@ final class NodeLog {
             warn.accept("vxcd logs faster than its warnings are forwarded; see " + file);
         }
         forwarded = from + end;
-        for (String line : new String(bytes, 0, end, UTF_8).split("\n")) {
+        for (String line : new String(bytes, 0, end, UTF_8).split("\r?\n")) {
             if (FORWARDED.matcher(line).lookingAt()) {
                 warn.accept("vxcd: " + printable(TIME_AND_LEVEL.matcher(line).replaceFirst("")));
             }
@@ -109,7 +109,7 @@ final class NodeLog {
     String excerpt() {
         long size = size();
         String text = new String(read(Math.max(launched, size - SHOWN_MAX), size), UTF_8);
-        String[] lines = text.split("\n");
+        String[] lines = text.split("\r?\n");
         return text.trim().isEmpty() ? " and produced no output" : ":\n" + Arrays.stream(lines)
                 .skip(Math.max(0, lines.length - LINES_SHOWN)).map(NodeLog::printable)
                 .collect(Collectors.joining("\n"));

@@ -69,7 +69,8 @@ final class Schema {
             .key("tls", CREDENTIAL)
             .key("secretFile", CREDENTIAL)
             .key("requireAuth", BOOLEAN)
-            .key("standalone", BOOLEAN);
+            .key("standalone", BOOLEAN)
+            .key("portable", BOOLEAN);
 
     private static final Schema SERIALIZATION = new Schema()
             .key("allow", new Rule(value -> AllowList.of(checkStrings(value)), text -> parseList(text, "\\s*,\\s*")))

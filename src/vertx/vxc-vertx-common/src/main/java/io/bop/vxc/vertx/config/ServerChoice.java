@@ -24,12 +24,13 @@ final class ServerChoice {
      * @param files the {@code server} object of the configuration files, or null
      * @param given that of the system properties and the application, or null
      * @param disabled whether {@code server} was explicitly set to null
+     * @param empty whether a source set {@code server} to an empty object
      * @param endpointsSource the source that set {@code endpoints}, or null
      * @param connectionKey a setting that only makes sense for an existing server, or null
      */
-    ServerChoice(JsonObject files, JsonObject given, boolean disabled, String endpointsSource, String connectionKey,
-            UnaryOperator<String> environment) {
-        BundledProgram bundled = BundledProgram.find();
+    ServerChoice(JsonObject files, JsonObject given, boolean disabled, boolean empty, String endpointsSource,
+            String connectionKey, UnaryOperator<String> environment) {
+        BundledNode bundled = BundledNode.find();
         boolean requested = files != null || given != null;
         boolean discovers = variable("discover", environment) != null;
         ServerConfig wanted = new ServerConfig(merge(files, given), bundled);
@@ -41,8 +42,10 @@ final class ServerChoice {
         boolean starts = !disabled && (wanted.bundled() != null ? obstacle == null : requested);
         if (starts && (wanted.readsVariables() || discovers)) {
             // An empty object has always asked for a throwaway server, and changes nothing else about the bundled one.
-            boolean throwaway = requested && !discovers && merge(files, given).isEmpty();
-            JsonObject lowest = throwaway ? new JsonObject().putNull("directory") : files;
+            // Forcing the portable node from outside must not make it persistent.
+            boolean throwaway = requested && empty && !discovers
+                    && merge(files, given).fieldNames().stream().allMatch("portable"::equals);
+            JsonObject lowest = throwaway ? merge(files).putNull("directory") : files;
             wanted = new ServerConfig(merge(lowest, variables(environment), given), bundled);
         }
         server = starts ? wanted : null;
@@ -50,7 +53,7 @@ final class ServerChoice {
                 : "with the dependency io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded and no endpoints, the"
                         + " application starts its own vxcd";
         if (starts) {
-            check(endpointsSource);
+            check(endpointsSource, merge(files, given).containsKey("binary"));
         } else if (!disabled && (requested || discovers && endpointsSource == null)) {
             warnings.add(requested ? "\"server\" is ignored and no vxcd is started, because " + obstacle
                     : ServerConfig.variableOf("discover") + " is ignored, because io.bop:vxc-node is not on the class"
@@ -58,7 +61,13 @@ final class ServerChoice {
         }
     }
 
-    private void check(String endpointsSource) {
+    private void check(String endpointsSource, boolean hasBinary) {
+        if (server.isPortable() && server.bundled() == null) {
+            throw ConfigException.ofKey("the configuration", "server.portable", hasBinary
+                    ? "server.binary names another program; set only one of them"
+                    : "the portable vxcd is in io.bop:vxc-node, which is not on the class path; add the dependency"
+                            + " io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded");
+        }
         if (endpointsSource != null) {
             warnings.add("\"endpoints\" in " + endpointsSource + " is ignored, because \"server\" starts a vxcd; set"
                     + " \"server\" to null to use the endpoints");

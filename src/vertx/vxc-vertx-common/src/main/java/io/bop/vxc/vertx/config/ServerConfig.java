@@ -21,7 +21,7 @@ public final class ServerConfig {
     private static final String PREFIX = "VERTX_CLUSTER_";
 
     private final JsonObject json = new JsonObject();
-    private final BundledProgram bundled; // null: the program is binary()
+    private final BundledNode bundled; // null: the program is binary()
 
     /**
      * @param binary a path, or a name to look up in {@code PATH}
@@ -34,8 +34,8 @@ public final class ServerConfig {
                 .put("port", port).put("arguments", new JsonArray(new ArrayList<>(arguments))), null);
     }
 
-    /** @param available the program in io.bop:vxc-node, or {@code null} */
-    ServerConfig(JsonObject given, BundledProgram available) {
+    /** @param available the artifact io.bop:vxc-node, or {@code null} */
+    ServerConfig(JsonObject given, BundledNode available) {
         bundled = given.containsKey("binary") ? null : available;
         boolean member = given.getValue("discover") != null;
         if (bundled == null) {
@@ -53,6 +53,9 @@ public final class ServerConfig {
         }
         copy(given, "unpackDirectory");
         copy(given, "standalone");
+        if (given.getBoolean("portable", false)) {
+            json.put("portable", true);
+        }
     }
 
     private void copy(JsonObject given, String key) {
@@ -67,7 +70,7 @@ public final class ServerConfig {
 
     /** The keys that a variable can set. */
     static List<String> keysWithVariables() {
-        List<String> keys = new ArrayList<>(Arrays.asList("directory", "port", "standalone"));
+        List<String> keys = new ArrayList<>(Arrays.asList("directory", "port", "standalone", "portable"));
         keys.addAll(OPTIONS);
         return keys;
     }
@@ -102,8 +105,13 @@ public final class ServerConfig {
         return Collections.unmodifiableList(VxcConfig.strings(json.getJsonArray("arguments")));
     }
 
-    BundledProgram bundled() {
+    BundledNode bundled() {
         return bundled;
+    }
+
+    /** Whether the bundled node runs in a child JVM, by choice or because there is no native one for the platform. */
+    boolean isPortable() {
+        return json.containsKey("portable") || bundled != null && !bundled.hasNativeProgram();
     }
 
     String unpackDirectory() {

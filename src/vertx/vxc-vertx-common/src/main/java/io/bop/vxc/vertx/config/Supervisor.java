@@ -38,10 +38,13 @@ final class Supervisor {
     private static final long STABLE_MS = 10_000;
     /** Milliseconds without a node after which an owner no longer waits for the holder of the supervisor's lock. */
     private static final long TAKEOVER_MS = 2000;
+    /** The same for the portable node, whose JVM takes seconds to start on a busy machine. */
+    private static final long TAKEOVER_MS_PORTABLE = 10_000;
     /** Milliseconds that stopping waits for a node that has not finished starting, and so may not handle signals. */
     private static final long ABORT_MS_MAX = 500;
     private static final int CONNECT_MS_MAX = 1000;
 
+    private static final int STATUS_JVM = 1;
     private static final int STATUS_CONFIGURATION = 2;
     private static final int STATUS_DIRECTORY = 5;
     private static final int STATUS_DATA = 6;
@@ -197,7 +200,7 @@ final class Supervisor {
         if (!ownership.tryOwn()) {
             return;
         }
-        nodeLog.forward(log::warn);
+        nodeLog.forward(this::forward);
         if (child != null && !child.isAlive()) {
             exited();
         }
@@ -207,6 +210,7 @@ final class Supervisor {
             return;
         }
         boolean supervising = ownership.trySupervise();
+        boolean overdue = nowMs() - runningMs >= (config.isPortable() ? TAKEOVER_MS_PORTABLE : TAKEOVER_MS);
         if (running) { // during a start, a rotation could drop the lines that explain its failure
             runningMs = nowMs();
             if (supervising) {
@@ -214,8 +218,15 @@ final class Supervisor {
             } else {
                 nodeLog.rotateIfOverdue();
             }
-        } else if (child == null && nowMs() >= nextLaunchMs && (supervising || nowMs() - runningMs >= TAKEOVER_MS)) {
+        } else if (child == null && nowMs() >= nextLaunchMs && (supervising || overdue)) {
             launch();
+        }
+    }
+
+    /** The node's own notice would reach only the owners that saw it start, so {@link #observe} logs one instead. */
+    private void forward(String line) {
+        if (!config.isPortable() || !line.startsWith("vxcd: portable_node")) {
+            log.warn(line);
         }
     }
 
@@ -227,6 +238,11 @@ final class Supervisor {
         if (now != null && !now.equals(endpoint)) {
             log.info((child != null ? "started vxcd at " : "using the running vxcd at ") + now + ", data in "
                     + files.data + (child != null ? "" : "; it keeps the release and settings that it started with"));
+            if (config.isPortable() && lastEndpoint == null) {
+                log.warn("this application uses the portable vxcd, because " + config.bundled().whyPortable()
+                        + ". It is for development and tests: one node on loopback, without TLS or authentication. In"
+                        + " production, use the native vxcd on Linux; see docs/portable.md");
+            }
             lastEndpoint = now;
             if (started) {
                 resume(); // another JVM may have succeeded
@@ -234,7 +250,7 @@ final class Supervisor {
         }
         endpoint = now;
         if (now != null || running && config.isMember()) {
-            if (child != null && visible && child != examined) {
+            if (child != null && visible && child != examined && !config.isPortable()) {
                 examined = child;
                 startCleanup();
             }
@@ -325,6 +341,10 @@ final class Supervisor {
         if (status == STATUS_DIRECTORY) {
             return "\nCheck the permissions and free space of " + files.data + "; a new server needs about 130 MiB";
         }
+        if ((status == STATUS_JVM || status == STATUS_INTERNAL) && config.isPortable() && !started) {
+            return "\nThe portable vxcd runs on this application's Java runtime, " + System.getProperty("java.home")
+                    + ". If it was built with jlink, it needs the module jdk.unsupported";
+        }
         if (status != STATUS_DATA || config.bundled() == null) {
             return "";
         }
@@ -354,7 +374,7 @@ final class Supervisor {
 
     private void leave(Ownership share) throws IOException {
         long endMs = nowMs() + (files.endpoint() != null ? ManagedServer.STOP_MS_MAX : ABORT_MS_MAX);
-        boolean watching = files.watchesOwners();
+        boolean watching = config.isPortable() && child != null && running || files.watchesOwners();
         stopCleanup();
         if (child != null && !watching) {
             child.destroy(); // no other owner could stop it; they start their own instead
@@ -397,7 +417,10 @@ final class Supervisor {
         }
     }
 
-    private static String meaning(int status) {
+    private String meaning(int status) {
+        if (status == STATUS_JVM && config.isPortable()) {
+            return "its JVM failed or was terminated"; // Windows has no status for signals
+        }
         switch (status) {
             case 0:
                 return "stopped";

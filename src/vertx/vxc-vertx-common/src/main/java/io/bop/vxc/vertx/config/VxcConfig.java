@@ -108,6 +108,8 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>
  * <tr><td>{@code server.standalone}</td><td>false</td><td>confirms that the vxcd is meant to run alone, so that there
  *     is no warning about it in a container</td></tr>
+ * <tr><td>{@code server.portable}</td><td>false</td><td>starts the portable vxcd, which is for development and tests,
+ *     even where a native one is bundled</td></tr>
  * <tr><td>{@code server.discover}, {@code server.expect}, {@code server.host}, {@code server.advertise},
  *     {@code server.tls}, {@code server.secretFile}, {@code server.requireAuth}</td><td></td><td>the options of vxcd
  *     with these names; {@code discover} makes it a cluster member</td></tr>
@@ -150,6 +152,7 @@ public final class VxcConfig {
     private SSLContext sslContext; // null: none
     private String endpointsSource; // null: the default applies
     private boolean serverDisabled;
+    private boolean serverEmpty; // in any source
     private boolean joinTimeoutGiven;
     private ServerChoice choice;
 
@@ -231,8 +234,8 @@ public final class VxcConfig {
         String connectionKey = sslContext != null ? "sslContext" : onlyGivenEndpoints() ? "onlyGivenEndpoints"
                 : Stream.of("tls", "trustStore", "keyStore", "token").filter(key -> json.getString(key) != null)
                         .findFirst().orElse(null);
-        choice = new ServerChoice(serverOfFiles, json.getJsonObject("server"), serverDisabled, endpointsSource,
-                connectionKey, environment);
+        choice = new ServerChoice(serverOfFiles, json.getJsonObject("server"), serverDisabled, serverEmpty,
+                endpointsSource, connectionKey, environment);
         JsonObject server = choice.server == null ? null : choice.server.toJson();
         json.put("server", server);
         if (server != null && !joinTimeoutGiven) {
@@ -427,6 +430,7 @@ public final class VxcConfig {
         joinTimeoutGiven |= more.containsKey("joinTimeoutMs");
         if (more.containsKey("server")) {
             serverDisabled = more.getValue("server") == null;
+            serverEmpty |= !serverDisabled && more.getJsonObject("server").isEmpty();
         }
         sources.add(source);
     }

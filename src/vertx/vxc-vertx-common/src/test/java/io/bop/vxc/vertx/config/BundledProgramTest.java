@@ -3,21 +3,19 @@ package io.bop.vxc.vertx.config;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Bundle;
-import io.bop.vxc.testing.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class BundledProgramTest {
     private static final byte[] PROGRAM = {1, 2, 3};
@@ -27,7 +25,13 @@ class BundledProgramTest {
     private final List<String> warnings = new ArrayList<>();
 
     private BundledProgram bundled(byte[] program) {
-        return new Bundle(top.resolve(program[0] + ".jar"), program).onClassPath(BundledProgram::find);
+        return programOf(new Bundle(top.resolve(program[0] + ".jar"), program));
+    }
+
+    /** The native program on Linux, and the jar elsewhere. */
+    private static BundledProgram programOf(Bundle bundle) {
+        BundledNode node = bundle.onClassPath(BundledNode::find);
+        return node.program(!node.hasNativeProgram());
     }
 
     private Path unpack(BundledProgram program, String configured) throws IOException {
@@ -44,17 +48,13 @@ class BundledProgramTest {
     }
 
     @Test
-    void itIsAbsentWithoutTheArtifact() {
-        assertNull(BundledProgram.find());
-    }
-
-    @Test
     void anIntactCopyIsReusedAndADamagedOneReplaced() throws IOException {
         Path file = unpack(bundled(PROGRAM), null);
-        assertEquals(top.resolve("data.bin/vxcd-039058c6f2c0cb49"), file);
-        assertTrue(Files.isExecutable(file));
-        Object inode = Files.getAttribute(file, "unix:ino");
-        assertEquals(inode, Files.getAttribute(unpack(bundled(PROGRAM), null), "unix:ino"));
+        assertEquals(top.resolve("data.bin"), file.getParent());
+        assertEquals("vxcd-039058c6f2c0cb49", file.getFileName().toString().replace(".jar", ""));
+        assertTrue(Files.isExecutable(file) || !Platform.POSIX);
+        Path link = Files.createLink(top.resolve("link"), file);
+        assertTrue(Files.isSameFile(link, unpack(bundled(PROGRAM), null)));
         Files.write(file, new byte[] {1, 2, 4});
         Files.write(file.resolveSibling("partial"), new byte[1]);
         assertArrayEquals(PROGRAM, Files.readAllBytes(unpack(bundled(PROGRAM), null)));
@@ -62,6 +62,7 @@ class BundledProgramTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no mode")
     void afterFsGroupTheDirectoryIsPrivateAgainAndTheProgramIsANewFile() throws IOException {
         Path file = unpack(bundled(PROGRAM), null);
         Path retained = Files.createLink(top.resolve("retained"), file); // as by another member of the group
@@ -74,6 +75,7 @@ class BundledProgramTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
     void aSymbolicLinkToAnIntactCopyIsReplaced() throws IOException {
         Path file = unpack(bundled(PROGRAM), null);
         Files.createSymbolicLink(file, Files.move(file, top.resolve("elsewhere")));
@@ -102,10 +104,9 @@ class BundledProgramTest {
 
     @Test
     void aResourceWithAnotherHashIsNotInstalled() {
-        BundledProgram program = new Bundle(top.resolve("node.jar"), PROGRAM, String.format("%064d", 0))
-                .onClassPath(BundledProgram::find);
+        BundledProgram program = programOf(new Bundle(top.resolve("node.jar"), PROGRAM, String.format("%064d", 0)));
         String message = assertThrows(IOException.class, () -> unpack(program, null)).getMessage();
-        assertTrue(message.contains("vxcd does not match its checksum"), message);
+        assertTrue(message.matches(".*/vxcd(.jar)? does not match its checksum.*"), message);
         assertArrayEquals(new String[] {"lock"}, top.resolve("data.bin").toFile().list());
     }
 
@@ -126,30 +127,5 @@ class BundledProgramTest {
             assertTrue(lines[i + 1].matches("(?i) +\\Q" + top.resolve(names[i]) + "\\E.*not a directory.*"),
                     lines[i + 1]);
         }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"Mac OS X,aarch64", "Mac OS X,x86_64", "Windows 11,amd64", "Linux,riscv64"})
-    void otherPlatformsGetTheCommandThatRunsTheImage(String system, String processor) {
-        String message = assertThrows(IllegalStateException.class,
-                () -> bundled(PROGRAM).resourcesFor(system, processor)).getMessage();
-        assertTrue(message.startsWith("the bundled vxcd does not run on " + system + " (" + processor + ")"), message);
-        assertTrue(message.contains("\n    docker run ") && message.contains("-Dvxc.endpoints=127.0.0.1:7400"));
-    }
-
-    @Test
-    void anOmittedArchitectureGetsTheCommandThatBuildsIt() {
-        String other = System.getProperty("os.arch").equals("aarch64") ? "amd64" : "aarch64";
-        String message = assertThrows(IllegalStateException.class,
-                () -> bundled(PROGRAM).resourcesFor("Linux", other)).getMessage();
-        assertTrue(message.contains("without vxcd for " + other) && message.contains("tools/package static"), message);
-    }
-
-    @Test
-    void theImageCommandIsTheOneInTheManual() {
-        String version = String.join("", Project.lines("src/vertx/pom.xml"))
-                .replaceFirst(".*?<revision>(.*?)</revision>.*", "$1");
-        String command = BundledProgram.imageCommand(version);
-        assertTrue(Project.lines("docs/containers.md").stream().anyMatch(line -> line.endsWith(command)), command);
     }
 }

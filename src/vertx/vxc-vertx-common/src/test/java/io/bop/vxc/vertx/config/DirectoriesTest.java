@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoriesTest {
@@ -36,7 +38,7 @@ class DirectoriesTest {
     }
 
     private Path data(JsonObject server) throws IOException {
-        BundledProgram program = new Bundle(top.resolve("node.jar"), new byte[1]).onClassPath(BundledProgram::find);
+        BundledNode program = new Bundle(top.resolve("node.jar"), new byte[1]).onClassPath(BundledNode::find);
         return new Directories(environment::get, properties::get)
                 .data(new ServerConfig(server, program), warnings::add);
     }
@@ -59,9 +61,26 @@ class DirectoriesTest {
         assertEquals(top.resolve(".local/state/vertx-cluster/node"), data());
         environment.put("XDG_STATE_HOME", top.resolve("state").toString());
         assertEquals(top.resolve("state/vertx-cluster/node"), data());
-        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(data().getParent())));
+        assertTrue(Directories.isPrivate(data().getParent()));
         assertEquals(top.resolve("state/vertx-cluster/member-7400"), data(new JsonObject().put("discover", "a")));
         assertEquals(0, warnings.size());
+    }
+
+    @Test
+    void macOsAndWindowsHaveTheirOwnDirectories() throws IOException {
+        Directories directories = new Directories(environment::get, properties::get);
+        properties.put("user.home", top.toString());
+        properties.put("os.name", "Mac OS X");
+        assertEquals(top.resolve("Library/Application Support/vertx-cluster/node"), data());
+        assertEquals(top.resolve("Library/Caches/vertx-cluster"), directories.cache());
+        properties.put("os.name", "Windows 11");
+        environment.put("HOME", temporary.toString());
+        assertEquals(top.resolve("AppData/Local/vertx-cluster/node"), data());
+        environment.put("LOCALAPPDATA", top.resolve("local").toString());
+        assertEquals(top.resolve("local/vertx-cluster/node"), data());
+        assertEquals(top.resolve("local/vertx-cluster"), directories.cache());
+        environment.put("XDG_STATE_HOME", top.resolve("state").toString());
+        assertEquals(top.resolve("state/vertx-cluster/node"), data());
     }
 
     @Test
@@ -82,6 +101,7 @@ class DirectoriesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no mode")
     void aDirectoryThatOthersControlIsRejected() throws IOException {
         Path personal = Directories.personal(temporary);
         Files.createSymbolicLink(personal, top);
@@ -99,6 +119,7 @@ class DirectoriesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
     void aSymbolicLinkToADataDirectoryLeadsToTheSameLockFile() throws IOException {
         Path real = Files.createDirectory(top.resolve("real")).toRealPath();
         Path link = Files.createSymbolicLink(top.resolve("link"), real);

@@ -155,6 +155,7 @@ class ServerChoiceTest {
         "server.discover  | {'discover':['a:b']}",
         "server.discover  | {'discover':[]}",
         "server.standalone | {'discover':'a','standalone':true}",
+        "server.portable  | {'binary':'vxcd','portable':true}",
         "server.expect    | {'expect':0}",
         "tls              | {'tls':'certs/node'}"})
     void invalidServerSettingsAreNamed(String key, String server) {
@@ -177,6 +178,29 @@ class ServerChoiceTest {
         assertFalse(server.isStandaloneByDefault() || server.isTemporary());
         assertFalse(server.inherits("VERTX_CLUSTER_STANDALONE"));
         assertEquals(emptyList(), server.options());
+    }
+
+    @Test
+    void aKeyAPropertyOrAVariableForcesThePortableNodeAndChangesNothingElse() {
+        assertTrue(embedded("{'server':{'portable':true}}").server().isPortable());
+        assertEquals(embedded("{}").server(), embedded("{'server':{'portable':false}}").server());
+        for (Map<String, String> source : asList(properties, environment)) {
+            source.put(source == properties ? "vxc.server.portable" : "VERTX_CLUSTER_PORTABLE", "true");
+            ServerConfig server = embedded("{}").server();
+            assertTrue(server.isPortable() && server.toJson().getBoolean("portable"));
+            assertFalse(server.isTemporary() || server.inherits("VERTX_CLUSTER_PORTABLE"));
+            assertEquals(emptyList(), server.options());
+            ServerConfig throwaway = embedded("{'server':{}}").server();
+            assertTrue(throwaway.isPortable() && throwaway.isTemporary());
+            assertNull(embedded("{'endpoints':'a:1'}").server());
+            source.clear();
+        }
+    }
+
+    @Test
+    void thePortableNodeNeedsTheArtifact() {
+        String message = assertThrows(ConfigException.class, () -> plain("{'server':{'portable':true}}")).getMessage();
+        assertTrue(message.contains("add the dependency io.bop:vxc-vertx5-embedded"), message);
     }
 
     @Test

@@ -280,7 +280,7 @@ class SupervisionIT implements Log {
         Path fifo = top.resolve("slow");
         assertEquals(0, new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor());
         URL slow = fifo.toUri().toURL();
-        BundledProgram program = new Bundle(top.resolve("node.jar"), new byte[0]).onClassPath(() -> {
+        BundledNode program = new Bundle(top.resolve("node.jar"), new byte[0]).onClassPath(() -> {
             Thread thread = Thread.currentThread();
             thread.setContextClassLoader(new ClassLoader(thread.getContextClassLoader()) {
                 @Override
@@ -288,7 +288,7 @@ class SupervisionIT implements Log {
                     return name.endsWith("/vxcd") ? slow : super.getResource(name);
                 }
             });
-            return BundledProgram.find();
+            return BundledNode.find();
         });
         ServerConfig config = new ServerConfig(new JsonObject().put("directory", data().toString()), program);
         Wait.until("the timeout expires during the unpacking", () -> assertThrows(IllegalStateException.class,

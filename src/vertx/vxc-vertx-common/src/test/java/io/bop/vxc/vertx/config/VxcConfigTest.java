@@ -330,7 +330,8 @@ class VxcConfigTest {
         write("vxc.json", "{\"server\":{\"dir\":\"x\",\"binary\":\"y\"}}");
         String source = folder.resolve("vxc.json").toUri().toURL().toString();
         assertEquals("unknown key \"server.dir\" in " + source + ": valid keys are binary, directory, port, arguments,"
-                + " unpackDirectory, host, advertise, discover, expect, tls, secretFile, requireAuth, standalone",
+                + " unpackDirectory, host, advertise, discover, expect, tls, secretFile, requireAuth, standalone,"
+                + " portable",
                 refused(null).getMessage());
         write("vxc.json", "{\"serialization\":{\"allowed\":[]}}");
         assertEquals("unknown key \"serialization.allowed\" in " + source + ": did you mean \"allow\"?",
