@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bop.vxc.testing.Authority;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +21,8 @@ import java.util.Base64;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The files of TLS and tokens: every form that is about, and what is said of those that cannot be used. */
@@ -33,6 +37,7 @@ class TlsFilesTest {
 
     @BeforeAll
     static void makeCertificate() {
+        assumeTrue(Authority.isAvailable(), "OpenSSL 3 creates the certificates");
         authority = new Authority(all.resolve("ca"));
         issued = authority.issue("DNS:client.vxc.internal");
     }
@@ -52,7 +57,8 @@ class TlsFilesTest {
     private String refused() {
         String text = assertThrows(IOException.class, this::read).getMessage();
         assertTrue(text.startsWith(folder.toString()), text);
-        return text.substring(folder.toString().length()).replace(folder + "/", "");
+        return text.substring(folder.toString().length()).replace(folder + File.separator, "")
+                .replace(File.separatorChar, '/');
     }
 
     private void write(String name, String text) throws IOException {
@@ -60,7 +66,7 @@ class TlsFilesTest {
     }
 
     private String text(String name) throws IOException {
-        return new String(Files.readAllBytes(folder.resolve(name)), UTF_8);
+        return new String(Files.readAllBytes(folder.resolve(name)), UTF_8).replace("\r\n", "\n");
     }
 
     /** Makes the key anew, in a form of openssl's, with a certificate of its own. */
@@ -82,6 +88,7 @@ class TlsFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
     void danglingLinksAreErrors() throws IOException {
         for (String name : Arrays.asList("tls.crt", "tls.key")) {
             Files.delete(folder.resolve(name));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bop.vxc.ClientListener;
 import io.bop.vxc.VxcClient;
@@ -65,6 +66,7 @@ class TlsTest {
 
     @BeforeAll
     static void makeCertificates() {
+        assumeTrue(Authority.isAvailable(), "OpenSSL 3 creates the certificates");
         authority = new Authority(folder.resolve("ca"));
         node = authority.issue("DNS:node.vxc.internal");
     }
@@ -191,8 +193,7 @@ class TlsTest {
     void anotherAuthorityIsTold() throws IOException {
         Path others = new Authority(folder.resolve("others")).trusting();
         assertEquals("the server's certificate (for node.vxc.internal) chains to the CA CN=ca, which is not in "
-                + others
-                + "/ca.crt", refusal(new VxcOptions(node(node)).tls(others.toString())));
+                + others.resolve("ca.crt"), refusal(new VxcOptions(node(node)).tls(others.toString())));
         Wait.until("the server hears why", () -> problems.stream().anyMatch(text -> text.contains("certificate")));
     }
 

@@ -2,8 +2,10 @@ package io.bop.vxc.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,6 +55,18 @@ public final class Authority {
         }
         run("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "30",
                 "-subj", "/CN=" + folder.getFileName(), "-keyout", "ca.key", "-out", "ca.crt");
+    }
+
+    /** Whether PATH has OpenSSL 3 or later. Windows comes with none, and macOS with LibreSSL. */
+    public static boolean isAvailable() {
+        try {
+            Process process = new ProcessBuilder("openssl", "version").redirectErrorStream(true).start();
+            try (BufferedReader output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))) {
+                return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));
+            }
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** For a month, from yesterday on. */

@@ -124,7 +124,8 @@ class BundledProgramTest {
         assertTrue(warnings.get(0).startsWith("cannot use server.unpackDirectory"), warnings.get(0));
         String[] lines = assertThrows(IOException.class, () -> unpack(program, configured)).getMessage().split("\n");
         for (int i = 0; i < names.length; i++) {
-            assertTrue(lines[i + 1].matches("(?i) +\\Q" + top.resolve(names[i]) + "\\E.*not a directory.*"),
+            String reason = Platform.POSIX ? "not a directory" : "directory";
+            assertTrue(lines[i + 1].matches("(?i) +\\Q" + top.resolve(names[i]) + "\\E.*" + reason + ".*"),
                     lines[i + 1]);
         }
     }

@@ -6,12 +6,15 @@ import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.Paths;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,5 +59,31 @@ class NodeLogTest {
         }
         assertEquals(2, top.toFile().list().length);
         assertEquals(NodeLog.FILE_SIZE_MAX, Files.size(top.resolve("data.log.1")));
+    }
+
+    @Test
+    void aLogIsRotatedWhileAProcessAppendsToIt() throws Exception {
+        NodeLog log = new NodeLog(top.resolve("data.log"));
+        Process writer = new ProcessBuilder(Paths.get(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp", System.getProperty("java.class.path"), Writer.class.getName()).redirectOutput(log.redirect())
+                .start();
+        try {
+            append(new String(new char[NodeLog.FILE_SIZE_MAX + 100]));
+            log.rotate();
+            writer.getOutputStream().close();
+            assertTrue(writer.waitFor(Wait.HANG_MS, TimeUnit.MILLISECONDS));
+        } finally {
+            writer.destroyForcibly();
+        }
+        assertEquals(singletonList("vxcd: after"), forwarded(log));
+    }
+
+    /** Prints a warning when its input closes. */
+    static final class Writer {
+        public static void main(String[] arguments) throws IOException {
+            System.in.read();
+            System.out.print(TIME + "warn after\r\n");
+            System.out.flush();
+        }
     }
 }

@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,6 +86,7 @@ class ContainerTest {
     @ParameterizedTest
     @CsvSource({"/data/vxc,", "/data,", "/my data/vxc,", "/database/vxc, own file system", "/scratch/vxc, emptyDir",
         "/data/memory/vxc, tmpfs"})
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "mount points are Linux paths")
     void aMemberNeedsAVolume(String data, String storage) throws IOException {
         write("proc/self/mountinfo", MOUNTS);
         String warning = String.join("", warnings(MEMBER, data));
