@@ -265,6 +265,14 @@
           <artifactId>maven-install-plugin</artifactId>
           <version>3.1.2</version>
         </plugin>
+        <!-- Examples and internal modules set maven.deploy.skip. -->
+        <plugin>
+          <artifactId>maven-deploy-plugin</artifactId>
+          <version>3.1.2</version>
+          <configuration>
+            <deployAtEnd>true</deployAtEnd> <!-- a failed build must not publish half a release -->
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>

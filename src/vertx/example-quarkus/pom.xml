@@ -14,6 +14,7 @@
   <description>A clustered Quarkus application; see docs/vertx.md.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.example.quarkus</module.name>
   </properties>
 

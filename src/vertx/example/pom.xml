@@ -14,6 +14,7 @@
   <description>A clustered Vert.x application in one jar; see docs/vertx.md.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.example</module.name>
   </properties>
 

@@ -14,6 +14,7 @@
   <description>A Vert.x node for tests/bench. It uses the cluster manager on its class path; see managers.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.bench</module.name>
   </properties>
 

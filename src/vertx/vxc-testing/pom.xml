@@ -14,6 +14,7 @@
   <description>Starts, stops and kills vxcd processes. All modules use it in tests, so it depends on none.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.testing</module.name>
   </properties>
 

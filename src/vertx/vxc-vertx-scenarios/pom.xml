@@ -15,6 +15,7 @@
     that Vert.x 5 also has. vxc-vertx4 and vxc-vertx5 run the scenarios.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.vertx.scenarios</module.name>
   </properties>
 

@@ -14,6 +14,7 @@
   <description>Runs the upstream suites of Vert.x 4 and 5 against real vxcd nodes. It does not depend on Vert.x.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.vertx.testing</module.name>
   </properties>
 

@@ -14,6 +14,10 @@
   <packaging>pom</packaging>
   <name>Class path of vxc-bench with vertx-hazelcast</name>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bop</groupId>
