@@ -39,7 +39,7 @@ packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-pro
 packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_java
     libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
 packages_packaging="git prometheus chromium debhelper lintian mmdebstrap
-    systemd-container python3-venv qemu-user-static $packages_extended $packages_system $packages_static"
+    systemd-container python3-venv qemu-user-static wine64 $packages_extended $packages_system $packages_static"
 # Debian 13 has no gcc 11, so source_build.sh needs Debian 12.
 ! grep -qsx VERSION_CODENAME=bookworm /etc/os-release || packages_packaging="$packages_packaging gcc-11"
 # Third-party Node.js packages include npm and conflict with Debian's.
