@@ -20,3 +20,13 @@ maven() {
     mkdir -p "$project/target"
     flock "$project/target/maven.lock" mvn -B "$@"
 }
+
+# conda_package NAME=VERSION [OPTION...]: installs it from conda-forge below build/, once, and prints the directory.
+conda_package() {
+    local directory=$root/build/conda/${1/=/-}${CONDA_SUBDIR:+-$CONDA_SUBDIR}
+    mkdir -p "$root/build/conda"
+    # shellcheck disable=SC2016 # for the inner shell
+    flock "$root/build/conda/lock" sh -c '[ -f "$0/complete" ] || { rm -rf "$0" &&
+        micromamba create -y -q -p "$0" -c conda-forge "$@" && : >"$0/complete"; }' \
+        "$directory" ${CONDA_SUBDIR:+--platform "$CONDA_SUBDIR"} "$@" >&2 && echo "$directory"
+}

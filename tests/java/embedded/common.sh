@@ -9,11 +9,12 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/../project.sh"
 
 version=$(property revision)
+gradle_version=9.3.1 # Debian has only 4.4
 java=$(command -v java)
 home=$work/home
 data=$home/.local/state/vertx-cluster/node
-node_pattern="^$work/.*/vxcd-" # the command line of this test's nodes
-declare -A jvms                # process ids by application name
+node_pattern="(^|-jar )$work/.*/vxcd-" # the command line of this test's nodes
+declare -A jvms=()                     # process ids by application name
 mkdir "$home" "$work/tmp"
 export MAVEN_OPTS="$jvm_options ${MAVEN_OPTS:-}"
 
@@ -51,6 +52,14 @@ install_artifacts() {
     done
 }
 
+# clone DIRECTORY [ATTRIBUTES]: checks out the working tree's files, as a new clone would have them. ATTRIBUTES is a
+# line that overrides .gitattributes.
+clone() {
+    local git=(git -C "$root" "--git-dir=$work/git")
+    git init -q --bare "$work/git" && "${git[@]}" "--work-tree=$root" add -A && mkdir -p "$1" "$work/git/info" &&
+        echo "${2:-}" >"$work/git/info/attributes" && "${git[@]}" "--work-tree=$1" checkout-index -a -f
+}
+
 # required NAME COMMAND...: a check that ends the test if it fails, and shows the applications' output.
 required() {
     local failed_before=$checks_failed
@@ -67,6 +76,15 @@ build_app() {
         maven -q -f "$work/app" "-Dvxc.artifact=vxc-vertx$1-embedded" "-Dvxc.version=$version" "${@:2}" \
             -DoutputDirectory="$work/app/lib" compiler:compile dependency:copy-dependencies &&
         jar -c -f "$work/app/lib/app.jar" -C "$work/app/target/classes" .
+}
+
+# build_with_gradle GENERATION [GRADLE-OPTION...]: the same with Gradle, which micromamba installs unless GRADLE is set.
+build_with_gradle() {
+    local gradle=${GRADLE:-$(conda_package "gradle=$gradle_version" --no-deps)/bin/gradle}
+    rm -rf "$work/app"
+    cp -r "$here/app" "$work/app" &&
+        "$gradle" -q --no-daemon -g "$root/build/gradle-home" -p "$work/app" "-Dmaven.repo.local=$work/repository" \
+            "-PvxcArtifact=vxc-vertx$1-embedded" "-PvxcVersion=$version" "${@:2}" libraries
 }
 
 # ---- applications ----

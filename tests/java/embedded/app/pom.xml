@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A user's project with one dependency. Properties: vxc.artifact, vxc.version and optionally vertx.bom. -->
+<!-- A user's project with one dependency. Properties: vxc.artifact, vxc.version and optionally vertx.bom and
+     vxc.repository. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -35,6 +36,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>team</id>
+      <activation>
+        <property><name>vxc.repository</name></property>
+      </activation>
+      <repositories>
+        <repository>
+          <id>team</id>
+          <url>${vxc.repository}</url>
+        </repository>
+      </repositories>
+    </profile>
     <profile>
       <id>bom</id>
       <activation>
