@@ -56,6 +56,7 @@ final class HostFiles implements Host_Files {
     private final HostThreads threads;
     private final Map<Integer, OpenFile> open = new HashMap<>();
     private final ThreadLocal<byte[]> chunks = new ThreadLocal<>();
+    private volatile Path awaitedLock;
 
     HostFiles(PagedMemory memory, HostThreads threads) {
         this.memory = memory;
@@ -397,8 +398,29 @@ final class HostFiles implements Host_Files {
             boolean locked = how == LOCK_TEST ? file.isLockable(offset, length)
                     : how == LOCK_TRY ? file.tryLock(offset, length)
                     : file.channel.lock(offset, length, false) != null;
+            if (how != LOCK_TEST && how != LOCK_TRY) {
+                awaitedLock = file.path;
+            }
             return locked ? 0 : -Errno.EAGAIN;
         });
+    }
+
+    /** Returns the file of --owner-lock, the only lock that vxcd waits for, once vxcd holds it; until then null. */
+    Path awaitedLock() {
+        return awaitedLock;
+    }
+
+    /** Unlike {@link #close}, it lets no other thread of the module run. */
+    void closeAll() {
+        for (OpenFile file : open.values()) {
+            try {
+                if (file.channel != null) {
+                    file.channel.close();
+                }
+            } catch (IOException e) {
+                continue; // the process is about to exit
+            }
+        }
     }
 
     @Override

@@ -17,7 +17,7 @@ public final class Main implements Host_ModuleImports {
     private final Wasi wasi;
 
     private Main(String[] arguments) throws IOException {
-        wasi = new Wasi(memory, process, arguments);
+        wasi = new Wasi(memory, process, arguments, () -> TemporaryDirectory.removeIfAbandoned(files));
     }
 
     public static void main(String[] arguments) throws IOException {

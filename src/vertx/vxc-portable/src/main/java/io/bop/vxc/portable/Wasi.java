@@ -15,10 +15,12 @@ final class Wasi implements Host_WasiSnapshotPreview1 {
 
     private final PagedMemory memory;
     private final HostProcess process;
+    private final Runnable atExit;
     private final List<String> arguments = new ArrayList<>(List.of("vxcd"));
     private final List<String> variables = new ArrayList<>();
 
-    Wasi(PagedMemory memory, HostProcess process, String[] given) {
+    Wasi(PagedMemory memory, HostProcess process, String[] given, Runnable atExit) {
+        this.atExit = atExit;
         this.memory = memory;
         this.process = process;
         arguments.addAll(List.of(given));
@@ -97,6 +99,7 @@ final class Wasi implements Host_WasiSnapshotPreview1 {
 
     /** The other threads are blocked or wait for the module's lock. */
     public void procExit(int status) {
+        atExit.run();
         Runtime.getRuntime().halt(status);
     }
 }
