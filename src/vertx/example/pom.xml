@@ -103,7 +103,6 @@
     <profile>
       <id>embedded</id>
       <activation>
-        <file><exists>${basedir}/../../../build/packages/static</exists></file>
         <property><name>!skipEmbedded</name></property>
       </activation>
       <dependencies>
@@ -114,7 +113,7 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- Without the static programs, the application needs a separate vxcd. -->
+    <!-- With -DskipEmbedded, the application needs a separate vxcd. -->
     <profile>
       <id>separate-server</id>
       <activation>
@@ -132,26 +131,6 @@
           <version>${vertx5.version}</version>
         </dependency>
       </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>embedded-omitted</id>
-                <phase>install</phase>
-                <goals><goal>run</goal></goals>
-                <configuration>
-                  <target>
-                    <echo level="warning" message="The embedded artifacts and vxc-cli were not built."/>
-                    <echo level="warning" message="To install them, run ./tools/up vertx on Linux."/>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>
