@@ -91,7 +91,8 @@ with open(sys.argv[1], "a") as file:
 owner=$!
 at_exit "kill $owner 2>/dev/null"
 wait_until "$hang_seconds" test -e "$work/locked" || give_up 'the owner did not get its lock'
-VXC_NODE_WRAPPER='env --default-signal' portable node_start "$data" --owner-lock "$work/owners"
+VXCD_TEMPORARY_DIRECTORY=$work/other VXC_NODE_WRAPPER='env --default-signal' \
+    portable node_start "$data" --owner-lock "$work/owners"
 kill -INT "$node" && kill -HUP "$node" && kill -TSTP "$node" && kill -USR1 "$node"
 wait_until "$hang_seconds" grep -q SIGUSR1 "$node_log"
 check "with --owner-lock, it ignores the terminal's signals" vxc counter add c 1
@@ -99,4 +100,5 @@ kill "$owner"
 wait "$node"
 equal 'and stops after its last owner' '0 1' "$? $(grep -c 'owners gone' "$node_log")"
 node=''
+check 'it does not remove the directory of a lock file that is not temporary' test -e "$work/owners"
 finish

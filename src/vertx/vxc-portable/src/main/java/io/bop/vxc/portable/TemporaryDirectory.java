@@ -13,8 +13,8 @@ import java.nio.file.Path;
  * that, which Windows lacks. The directory holds the data, the log and the file of --owner-lock.
  */
 final class TemporaryDirectory {
-    /** Set by the cluster manager's Launcher. */
-    private static final String PROPERTY = "vxcd.temporary";
+    /** Names the directory. The cluster manager's Launcher sets it. */
+    private static final String VARIABLE = "VXCD_TEMPORARY_DIRECTORY";
 
     private TemporaryDirectory() {
     }
@@ -22,7 +22,9 @@ final class TemporaryDirectory {
     /** Call it immediately before the process exits. The directory stays if owners remain to restart the node. */
     static void removeIfAbandoned(HostFiles files) {
         Path ownerLock = files.awaitedLock();
-        if (ownerLock == null || !Boolean.getBoolean(PROPERTY)) {
+        String directory = System.getenv(VARIABLE);
+        // An argument may have moved the lock file to a directory that is not ours to remove.
+        if (ownerLock == null || directory == null || !ownerLock.getParent().equals(Path.of(directory))) {
             return;
         }
         // Windows does not remove a directory in which files are open.

@@ -19,8 +19,8 @@ final class Launcher {
     private static final File NULL_DEVICE = Platform.nullDevice();
     /** They are meant for the application: a second JVM with its debug port or heap size would fail. */
     private static final String JVM_VARIABLES = "(?i)JAVA_TOOL_OPTIONS|(JDK|OPENJ9|IBM)?_JAVA_OPTIONS";
-    /** Makes the portable node remove the directory of the owners' lock file when it exits after the last one. */
-    private static final String REMOVE_PROPERTY = "-Dvxcd.temporary=true";
+    /** Names a directory that the portable node removes when it exits after its last owner. */
+    private static final String REMOVE_VARIABLE = "VXCD_TEMPORARY_DIRECTORY";
     /** Arguments: a process id, how many tenths of a second to wait for its exit, and a directory or "". */
     private static final String CLEANUP = "trap '' HUP INT TERM; read -r line; kill \"$1\"; n=$2;"
             + " while [ -e \"/proc/$1/fd/0\" ] && [ $((n -= 1)) -gt 0 ]; do sleep 0.1; done;"
@@ -91,7 +91,7 @@ final class Launcher {
         }
         builder.command().addAll(javaCommand);
         if (config.isTemporary()) {
-            builder.command().add(REMOVE_PROPERTY);
+            builder.environment().put(REMOVE_VARIABLE, files.data.getParent().toString());
         }
         Collections.addAll(builder.command(), "-jar", jar);
     }
