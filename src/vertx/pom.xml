@@ -16,6 +16,7 @@
   </licenses>
 
   <modules>
+    <module>vxc-proxy</module>
     <module>vxc-testing</module>
     <module>vxc-client</module>
     <module>vxc-vertx-common</module>

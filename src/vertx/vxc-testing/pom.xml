@@ -11,7 +11,8 @@
 
   <artifactId>vxc-testing</artifactId>
   <name>vertx-cluster test support</name>
-  <description>Starts, stops and kills vxcd processes. All modules use it in tests, so it depends on none.</description>
+  <description>Starts, stops and kills vxcd processes. All modules use it in tests, so it depends only on
+    vxc-proxy.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -19,6 +20,11 @@
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.bop</groupId>
+      <artifactId>vxc-proxy</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

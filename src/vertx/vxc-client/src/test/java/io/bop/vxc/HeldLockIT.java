@@ -27,7 +27,7 @@ class HeldLockIT {
     @BeforeEach
     void start(@TempDir Path directory) {
         server = Vxcd.hidden(directory.resolve("data"));
-        proxy = Proxy.of(server);
+        proxy = server.proxy();
         holder = client(proxy.endpoint());
         other = client(server.endpoint());
     }

@@ -105,6 +105,11 @@ public final class Vxcd implements AutoCloseable {
         return host + ":" + port;
     }
 
+    /** Starts a proxy on the port that a {@linkplain #hidden hidden} node advertises. */
+    public Proxy proxy() {
+        return new Proxy(port, endpoint(), Proxy.Cut.NEVER);
+    }
+
     /** Where a hidden one says it is. */
     public String namedEndpoint() {
         return LOCALHOST + ":" + port;

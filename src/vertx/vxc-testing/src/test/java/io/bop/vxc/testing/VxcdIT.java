@@ -52,7 +52,7 @@ class VxcdIT {
     void aHiddenNodeLeavesThePlaceThatItNamesToAnother() throws IOException {
         try (Vxcd node = Vxcd.hidden(folder.resolve("data"))) {
             assertThrows(IOException.class, () -> connect(node.port));
-            try (Proxy proxy = Proxy.of(node)) {
+            try (Proxy proxy = node.proxy()) {
                 assertEquals(node.namedEndpoint(), proxy.endpoint());
                 connect(node.port);
                 Wait.until("the connection is let through", () -> proxy.accepted() == 1);

@@ -62,7 +62,7 @@ public abstract class CutOff extends Scenario {
     @BeforeEach
     void begin() {
         server = hidden();
-        network = closing(Proxy.of(server));
+        network = closing(server.proxy());
         Single.RUNNING.clear();
         Single.MOST.set(0);
     }

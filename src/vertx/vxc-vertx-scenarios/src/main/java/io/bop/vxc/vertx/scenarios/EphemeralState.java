@@ -81,7 +81,7 @@ public abstract class EphemeralState extends Scenario {
     @Test
     void aStartFailsWhileItIsUnknownWhetherAnEarlierNodeIsAlive() {
         Vxcd server = hidden();
-        Proxy network = closing(Proxy.of(server));
+        Proxy network = closing(server.proxy());
         Node silent = join(config(network.endpoint()).put("sessionTimeoutMs", Wait.NEVER_MS));
         fill(silent);
         network.cutSilently();

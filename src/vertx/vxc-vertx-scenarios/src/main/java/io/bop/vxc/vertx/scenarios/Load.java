@@ -77,7 +77,7 @@ public abstract class Load extends Scenario {
     @Test
     void tenThousandAddressesPerNode() {
         Vxcd server = hidden();
-        Proxy network = closing(Proxy.of(server));
+        Proxy network = closing(server.proxy());
         Node one = join(config(server.endpoint()));
         Node two = join(config(network.endpoint()).put("sessionTimeoutMs", SHORT_LEASE_MS));
         List<MessageConsumer<?>> consumers = Collections.synchronizedList(new ArrayList<>());

@@ -92,7 +92,7 @@ public abstract class MapChanges extends Scenario {
 
     @Test
     void whoWasAwayHearsThatHeMissedSomethingThenEverythingAgain() {
-        Proxy network = closing(Proxy.of(server));
+        Proxy network = closing(server.proxy());
         Node far = join(config(network.endpoint()).put("sessionTimeoutMs", SHORT_LEASE_MS));
         of(map(far).watch(this::tell));
         for (int i = 0; i < 2; i++) {

@@ -35,7 +35,7 @@ public abstract class NearCacheFaults extends NearCacheScenario {
     /** Starts a node behind a proxy that has cached the value "old" of the key "k". */
     private void start(JsonObject more, JsonObject settings) {
         server = hidden();
-        network = closing(Proxy.of(server));
+        network = closing(server.proxy());
         theirs = map(join(config(server.endpoint()).put("onlyGivenEndpoints", true)), "m");
         cacheOld(config(network.endpoint()).mergeIn(more), settings);
     }

@@ -26,7 +26,7 @@ public abstract class Outages extends Scenario {
     @BeforeEach
     void begin() {
         server = hidden();
-        network = closing(Proxy.of(server));
+        network = closing(server.proxy());
         near = join(config(server.endpoint()).put("onlyGivenEndpoints", true).put("sessionTimeoutMs", Wait.NEVER_MS));
     }
 

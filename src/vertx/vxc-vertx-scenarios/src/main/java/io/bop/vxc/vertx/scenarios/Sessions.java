@@ -46,7 +46,7 @@ public abstract class Sessions extends Scenario {
     @BeforeEach
     void begin() {
         server = hidden();
-        network = closing(Proxy.of(server));
+        network = closing(server.proxy());
     }
 
     private void joinBoth(JsonObject farConfig) {

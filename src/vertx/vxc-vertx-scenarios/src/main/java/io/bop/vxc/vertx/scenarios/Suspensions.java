@@ -37,7 +37,7 @@ public abstract class Suspensions extends Scenario {
     @BeforeEach
     void begin() {
         server = hidden();
-        network = closing(Proxy.of(server));
+        network = closing(server.proxy());
     }
 
     private JsonObject near() {

@@ -53,7 +53,7 @@ public final class Proxy implements AutoCloseable {
         this(ServerSocketFactory.getDefault(), port, targetEndpoint, cut);
     }
 
-    /** The same with sockets of a kind: those of {@link Authority#sockets} speak TLS with clients alone. */
+    /** The same with sockets of a kind: those of an SSLContext speak TLS with clients alone. */
     public Proxy(ServerSocketFactory sockets, int port, String targetEndpoint, Cut cut) {
         int colon = targetEndpoint.lastIndexOf(':');
         target = new InetSocketAddress(
@@ -65,11 +65,6 @@ public final class Proxy implements AutoCloseable {
             throw new UncheckedIOException("the proxy cannot listen", e);
         }
         start("proxy-accept", this::accept);
-    }
-
-    /** In front of a node that is hidden behind it. */
-    public static Proxy of(Vxcd hidden) {
-        return new Proxy(hidden.port, hidden.endpoint(), Cut.NEVER);
     }
 
     public String endpoint() {
