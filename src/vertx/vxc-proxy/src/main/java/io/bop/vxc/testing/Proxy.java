@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import javax.net.ServerSocketFactory;
 
 /**
@@ -39,7 +40,7 @@ public final class Proxy implements AutoCloseable {
         long after(int connection, boolean toClient);
     }
 
-    private final InetSocketAddress target;
+    private final Supplier<String> target;
     private final Cut cut;
     private final ServerSocket listener;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -55,9 +56,20 @@ public final class Proxy implements AutoCloseable {
 
     /** The same with sockets of a kind: those of an SSLContext speak TLS with clients alone. */
     public Proxy(ServerSocketFactory sockets, int port, String targetEndpoint, Cut cut) {
-        int colon = targetEndpoint.lastIndexOf(':');
-        target = new InetSocketAddress(
-                targetEndpoint.substring(0, colon), Integer.parseInt(targetEndpoint.substring(colon + 1)));
+        this(sockets, port, () -> targetEndpoint, cut);
+    }
+
+    /**
+     * Listens on a free port, for a server whose address can change.
+     *
+     * @param target returns "host:port" for each new connection, or {@code null} to close it
+     */
+    public Proxy(Supplier<String> target) {
+        this(ServerSocketFactory.getDefault(), 0, target, Cut.NEVER);
+    }
+
+    private Proxy(ServerSocketFactory sockets, int port, Supplier<String> target, Cut cut) {
+        this.target = target;
         this.cut = cut;
         try {
             listener = sockets.createServerSocket(port, 0, InetAddress.getByName("127.0.0.1"));
@@ -135,13 +147,17 @@ public final class Proxy implements AutoCloseable {
     }
 
     private void connect(Socket client) {
-        if (!awaitPassage()) {
+        String endpoint = awaitPassage() ? target.get() : null;
+        if (endpoint == null) {
+            end(client);
             return;
         }
+        int colon = endpoint.lastIndexOf(':');
         Socket server = new Socket();
         sockets.add(server);
         try {
-            server.connect(target);
+            server.connect(new InetSocketAddress(endpoint.substring(0, colon),
+                    Integer.parseInt(endpoint.substring(colon + 1))));
             client.setTcpNoDelay(true);
             server.setTcpNoDelay(true);
         } catch (IOException e) {

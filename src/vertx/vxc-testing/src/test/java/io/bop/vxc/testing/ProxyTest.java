@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -107,6 +108,20 @@ class ProxyTest {
                 again.getOutputStream().write(3);
                 assertEquals(3, servedAgain.getInputStream().read());
             }
+        }
+    }
+
+    @Test
+    void eachConnectionGoesToTheCurrentTarget() throws IOException {
+        AtomicReference<String> target = new AtomicReference<>();
+        proxy = new Proxy(target::get);
+        try (Socket client = connect()) {
+            assertEnded(client);
+        }
+        target.set("127.0.0.1:" + server.getLocalPort());
+        try (Socket client = connect(); Socket served = accept()) {
+            client.getOutputStream().write(1);
+            assertEquals(1, served.getInputStream().read());
         }
     }
 
