@@ -42,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -122,10 +121,12 @@ public final class ClusterNode {
         this.host = host;
         log = host.log();
         values = config.values();
-        Consumer<Throwable> failed = failure -> log.error("a cluster listener threw an exception", failure);
-        dispatcher = new OrderedThread("dispatch", failed);
-        members = new Membership(id, config.nodeLeftWhenSuspended(), () -> new OrderedThread("nodes", failed));
-        connection = new ConnectionStates(() -> new OrderedThread("connection", failed));
+        OrderedThreads threads =
+                new OrderedThreads(failure -> log.error("a cluster listener threw an exception", failure));
+        left.thenRun(threads::retire);
+        dispatcher = threads.create("dispatch");
+        members = new Membership(id, config.nodeLeftWhenSuspended(), () -> threads.create("nodes"));
+        connection = new ConnectionStates(() -> threads.create("connection"));
         sessions = new Sessions(vertx, dispatcher, this::isActive);
         outage = new Outage(sessions);
         directory = new NodeDirectory(this::client, sessions, members, outage);

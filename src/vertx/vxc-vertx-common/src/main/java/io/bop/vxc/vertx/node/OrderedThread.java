@@ -54,6 +54,11 @@ final class OrderedThread implements Executor {
         return result;
     }
 
+    /** From now on, the thread exits as soon as it is idle. Later tasks still run. */
+    void retire() {
+        one.setKeepAliveTime(1, TimeUnit.MILLISECONDS);
+    }
+
     /** Is this called from one of its tasks? Then nothing may wait for another. */
     boolean isHere() {
         return running == Thread.currentThread();

@@ -26,4 +26,14 @@ class OrderedThreadTest {
         assertEquals("next", Wait.of(thread.call(() -> CompletableFuture.completedFuture("next"))));
         assertEquals(Collections.singletonList(error), reported);
     }
+
+    @Test
+    void aRetiredThreadExitsAndLaterTasksStillRun() {
+        OrderedThreads threads = new OrderedThreads(failure -> { });
+        OrderedThread thread = threads.create("test");
+        Thread first = Wait.of(thread.call(() -> CompletableFuture.completedFuture(Thread.currentThread())));
+        threads.retire();
+        Wait.until("the thread has exited", () -> !first.isAlive());
+        assertEquals("later", Wait.of(thread.call(() -> CompletableFuture.completedFuture("later"))));
+    }
 }
