@@ -397,15 +397,28 @@ public final class ClusterNode {
      * join.
      */
     public CompletionStage<Void> leave() {
+        return leave(true);
+    }
+
+    /**
+     * Closes the connections without leaving, as if the process had crashed: the node, its registrations and its locks
+     * remain until their sessions expire. For tests. Always completes, and later calls fail as after {@link #leave}.
+     */
+    public CompletionStage<Void> abandon() {
+        return leave(false);
+    }
+
+    private CompletionStage<Void> leave(boolean clean) {
         boolean first = state.getAndSet(State.LEFT) != State.LEFT;
         connection.close();
         VxcClient own = client;
-        CompletionStage<Void> closed = own == null ? CompletableFuture.completedFuture(null) : own.shutdown();
+        CompletionStage<Void> closed = own == null ? CompletableFuture.completedFuture(null)
+                : clean ? own.shutdown() : own.abandon();
         sessions.end();
         ha.close();
         nearCaches.close();
         readiness.close();
-        CompletionStage<Void> all = locks.close().thenCompose(done -> closed).thenCompose(done -> stopServer());
+        CompletionStage<Void> all = locks.close(clean).thenCompose(done -> closed).thenCompose(done -> stopServer());
         if (first) {
             all.whenComplete((done, failure) -> left.complete(null));
         }

@@ -111,4 +111,8 @@ final class LockSession {
     CompletionStage<Void> close() {
         return client.shutdown();
     }
+
+    CompletionStage<Void> abandon() {
+        return client.abandon();
+    }
 }

@@ -132,7 +132,8 @@ final class Locks {
         closeUnused();
     }
 
-    CompletionStage<Void> close() {
+    /** @param clean whether the sessions are closed; otherwise they are left to expire */
+    CompletionStage<Void> close(boolean clean) {
         List<LockSession> all;
         synchronized (this) {
             closed = true;
@@ -140,7 +141,7 @@ final class Locks {
             sessions.clear();
         }
         CompletableFuture<?>[] ends = all.stream()
-                .map(session -> session.close().toCompletableFuture())
+                .map(session -> (clean ? session.close() : session.abandon()).toCompletableFuture())
                 .toArray(CompletableFuture[]::new);
         return CompletableFuture.allOf(ends);
     }
