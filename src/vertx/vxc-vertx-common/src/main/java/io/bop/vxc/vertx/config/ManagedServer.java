@@ -221,6 +221,10 @@ public final class ManagedServer {
         supervisor.stop();
     }
 
+    Supervisor supervisor() {
+        return supervisor;
+    }
+
     Process process() {
         return supervisor.lastChild();
     }

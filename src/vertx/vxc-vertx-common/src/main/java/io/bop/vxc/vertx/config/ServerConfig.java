@@ -13,6 +13,8 @@ import java.util.Objects;
 public final class ServerConfig {
     /** The default port of a cluster member. It must be fixed, because the members find each other by host. */
     static final int MEMBER_PORT = 7400;
+    /** The key that has the unique id of a {@link PrivateServer}. It is not in the schema. */
+    static final String PRIVATE = "private";
     /** The keys that are options of vxcd under the same name, and are omitted unless set. */
     private static final List<String> OPTIONS = Arrays.asList("host", "advertise", "discover", "expect", "tls",
             "secretFile", "requireAuth");
@@ -53,6 +55,7 @@ public final class ServerConfig {
         }
         copy(given, "unpackDirectory");
         copy(given, "standalone");
+        copy(given, PRIVATE);
         if (given.getBoolean("portable", false)) {
             json.put("portable", true);
         }
@@ -162,7 +165,7 @@ public final class ServerConfig {
 
     /** Whether the variables of vxcd apply. A standalone {@code server.binary} has always been isolated from them. */
     boolean readsVariables() {
-        return bundled != null || isMember();
+        return !json.containsKey(PRIVATE) && (bundled != null || isMember());
     }
 
     /** Whether vxcd inherits a variable. Those with a key have become flags, or were overridden. */

@@ -77,6 +77,7 @@ final class Supervisor {
 
     private volatile boolean stopping;
     private volatile boolean unpacking;
+    private volatile CompletableFuture<Void> suspension; // null: the node is meant to run
     private volatile Process child; // null once its exit has been handled
     private volatile Process lastChild;
     private volatile boolean running;
@@ -99,12 +100,20 @@ final class Supervisor {
      */
     synchronized CompletableFuture<Void> start() {
         CompletableFuture<Void> usable = new CompletableFuture<>();
+        suspension = null;
         requests.add(usable);
         if (thread.getState() == Thread.State.NEW) {
             thread.start();
         }
         LockSupport.unpark(thread);
         return usable;
+    }
+
+    /** Kills the child, and launches none until {@link #start}. Completes when it has exited. For a sole owner. */
+    synchronized CompletableFuture<Void> suspend() {
+        suspension = new CompletableFuture<>();
+        LockSupport.unpark(thread);
+        return suspension;
     }
 
     /** Describes a start that has not finished within the given limit, with the remedy. */
@@ -184,7 +193,8 @@ final class Supervisor {
                     failed(new IllegalStateException(ManagedServer.cannotStart(config) + reason, e), !started);
                 }
             }
-            pause(!started || running && endpoint == null && !config.isMember() ? POLL_MS_BUSY : POLL_MS);
+            boolean starting = !started || !waiting.isEmpty() || running && endpoint == null && !config.isMember();
+            pause(starting ? POLL_MS_BUSY : POLL_MS);
         }
         try (Ownership share = ownership) {
             leave(share);
@@ -201,6 +211,12 @@ final class Supervisor {
             return;
         }
         nodeLog.forward(this::forward);
+        CompletableFuture<Void> suspended = suspension;
+        if (suspended != null) {
+            killChild();
+            suspended.complete(null);
+            return;
+        }
         if (child != null && !child.isAlive()) {
             exited();
         }
@@ -300,6 +316,16 @@ final class Supervisor {
                 // It has been killed; only the wait is cut short.
             }
             cleanup = null;
+        }
+    }
+
+    private void killChild() {
+        endpoint = null;
+        running = false;
+        stopCleanup();
+        if (child != null) {
+            child.destroyForcibly();
+            awaitChild(nowMs() + ManagedServer.STOP_MS_MAX);
         }
     }
 
