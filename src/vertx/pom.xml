@@ -311,6 +311,8 @@
         <module>vxc-node</module>
         <module>vxc-vertx4-embedded</module>
         <module>vxc-vertx5-embedded</module>
+        <module>vxc-junit5</module>
+        <module>vxc-junit5-vertx5</module>
       </modules>
     </profile>
     <!-- vxc exists only as a native program, which `tools/package static` builds. -->
