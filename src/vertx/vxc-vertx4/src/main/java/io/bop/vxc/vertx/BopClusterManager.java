@@ -80,11 +80,12 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     @Override
     public void join(Promise<Void> promise) {
         Vertx joining = vertx;
-        answer(promise, () -> join(joining, new VertxHost(joining, selector)));
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);
             closed.complete();
         });
+        // Last, because a join that fails immediately closes Vert.x, which may then reject a hook.
+        answer(promise, () -> join(joining, new VertxHost(joining, selector)));
     }
 
     @Override

@@ -78,11 +78,12 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     @Override
     public void join(Completable<Void> promise) {
         Vertx joining = vertx;
-        answer(promise, () -> join(joining, new VertxHost(joining, registrationListener)));
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);
             closed.succeed();
         });
+        // Last, because a join that fails immediately closes Vert.x, which may then reject a hook.
+        answer(promise, () -> join(joining, new VertxHost(joining, registrationListener)));
     }
 
     @Override
