@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
  * superclasses, nested classes, enums and field types must be on the list too. Immutable.
  */
 public final class AllowList {
+    private static final Pattern WILDCARD = Pattern.compile("\\.\\*{1,2}$");
     private static final Pattern CLASS_NAME = Pattern.compile("[^.\\s*\\[/;]+(\\.[^.\\s*\\[/;]+)*");
 
     /** Types without behaviour at reading beyond their own parts: nothing here loads, connects, looks up or runs. */
@@ -99,7 +100,7 @@ public final class AllowList {
     }
 
     private void add(String pattern) {
-        String name = pattern.replaceFirst("\\.\\*{1,2}$", "");
+        String name = WILDCARD.matcher(pattern).replaceFirst("");
         if (!CLASS_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("\"" + pattern
                     + "\" is not a valid class name or pattern; expected com.acme.Order, com.acme.* or com.acme.**");
