@@ -341,7 +341,9 @@
       <id>bench</id>
       <modules>
         <module>vxc-bench</module>
+        <module>vxc-bench/junit5</module>
         <module>vxc-bench/managers/ours</module>
+        <module>vxc-bench/managers/embedded</module>
         <module>vxc-bench/managers/hazelcast</module>
         <module>vxc-bench/managers/infinispan</module>
         <module>vxc-bench/managers/zookeeper</module>

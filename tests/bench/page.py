@@ -23,7 +23,7 @@ SOURCES = {"machine": "hardware", "throughput": "one node: throughput", "latency
            "cluster": "three nodes", "failover": "failover", "crowd": "failover, 1,000 clients",
            "vertx": "cluster managers", "growth": "many consumers", "scale": "memory and key count", "tls": "TLS",
            "values": "large values", "readiness": "start-up", "snapshot": "snapshot", "catch_up": "catch-up",
-           "sites": "two sites"}
+           "sites": "two sites", "portable": "portable node"}
 
 
 def _rows(section: dict) -> dict[str, dict]:

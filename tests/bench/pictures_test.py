@@ -72,6 +72,10 @@ def _raw_results() -> dict[str, dict]:
         "vertx": {"core": "vertx-core-1.0.jar", "near_cache": [run],
                   "managers": dict.fromkeys(page.MANAGERS, manager | {"jar_bytes": jars})},
         "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "failures": {}}])},
+        "portable": {"jar_mb": 1.0, "cpu_ratios": dict.fromkeys(sections.portable.OPERATIONS, [1.0]),
+                     "starts": dict.fromkeys(sections.portable.STARTS, [{"cpu_s": 1, "ready_s": 1, "idle_mb": 1}]),
+                     "clustered_s": dict.fromkeys(["portable", "Hazelcast", "Hazelcast without multicast"], [1.0]),
+                     "tests_ms": dict.fromkeys(["one node", "three nodes"], [2.0, 1.0])},
     }
 
 

@@ -30,27 +30,30 @@ LOG_SIZE = 2_000  # of the end of a log that a mistake tells
 
 def build(managers):
     """The node and the class path of each manager; jars come from the local Maven repository when it has them."""
+    build_modules(["%s/managers/%s" % (BENCH, each.MODULE) for each in managers])
+
+
+def build_modules(modules: list[str]) -> None:
     if shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
-    modules = ["%s/managers/%s" % (BENCH, each.MODULE) for each in managers]
     output_of(["mvn", "-B", "-q", "-f", JAVA_SOURCES, "-P", "bench", "-am", "-pl", ",".join(sorted(set(modules))),
                "-DskipTests", "package"])
 
 
-def _jars(module):
+def class_path(module):
     with open(os.path.join(JAVA_SOURCES, module, "target/classpath"), encoding="utf-8") as file:
         return file.read().strip().split(":")
 
 
 def core():
     """The jar of Vert.x itself, whose name tells the version."""
-    return next(name for name in map(os.path.basename, _jars(BENCH)) if name.startswith("vertx-core-"))
+    return next(name for name in map(os.path.basename, class_path(BENCH)) if name.startswith("vertx-core-"))
 
 
 def weight(manager):
     """name → bytes of each jar that the manager adds to a program that has vertx-core."""
-    base = set(_jars(BENCH))
-    added = [jar for jar in _jars("%s/managers/%s" % (BENCH, manager.MODULE))
+    base = set(class_path(BENCH))
+    added = [jar for jar in class_path("%s/managers/%s" % (BENCH, manager.MODULE))
              if jar not in base and not os.path.basename(jar).startswith(BENCH)]
     return {os.path.basename(jar): os.path.getsize(jar) for jar in added}
 
@@ -58,13 +61,15 @@ def weight(manager):
 class Node:
     """A JVM with one clustered Vert.x."""
 
-    def __init__(self, ctx, manager, number):
-        jars = _jars("%s/managers/%s" % (BENCH, manager.MODULE))
+    def __init__(self, ctx, manager, number, prefix=()):
+        """`prefix` is a command that executes java."""
+        jars = class_path("%s/managers/%s" % (BENCH, manager.MODULE))
         self.name = "%s, node %d" % (manager.NAME, number + 1)
         self.log = os.path.join(ctx.work, "%s.%d.log" % (manager.NAME, number + 1))
         self._answers = queue.Queue()
         with open(self.log, "a", encoding="utf-8") as log:
-            self.process = spawn(["java", *JVM_OPTIONS, *manager.jvm_options(number), "-cp", ":".join(jars), MAIN],
+            self.process = spawn([*prefix, "java", *JVM_OPTIONS, *manager.jvm_options(number),
+                                  "-cp", ":".join(jars), MAIN],
                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         threading.Thread(target=self._read, daemon=True).start()
 
@@ -214,7 +219,7 @@ class OursNearCache(Ours):
 
 def _parsed(module, jar_prefix, path):
     """An XML file of a jar of the manager."""
-    jar = next(jar for jar in _jars("%s/managers/%s" % (BENCH, module))
+    jar = next(jar for jar in class_path("%s/managers/%s" % (BENCH, module))
                if os.path.basename(jar).startswith(jar_prefix))
     with zipfile.ZipFile(jar) as file:
         return ElementTree.fromstring(file.read(path))
@@ -245,20 +250,24 @@ class Hazelcast(Manager):
         self.ports = free_ports(NODES)
 
     def jvm_options(self, number):
-        root = _parsed(self.MODULE, "vertx-hazelcast-", "default-cluster.xml")
+        return self.options(self.ctx, self.ports, number)
+
+    @classmethod
+    def options(cls, ctx, ports, number):
+        root = _parsed(cls.MODULE, "vertx-hazelcast-", "default-cluster.xml")
         space = _space(root)
         network = root.find(space + "network")
         port = ElementTree.Element(space + "port", {"auto-increment": "false"})
-        port.text = str(self.ports[number])
+        port.text = str(ports[number])
         network.insert(0, port)
         join = network.find(space + "join")
         join.find(space + "multicast").set("enabled", "false")
         addresses = ElementTree.SubElement(join, space + "tcp-ip", {"enabled": "true"})
-        for each in self.ports:
+        for each in ports:
             ElementTree.SubElement(addresses, space + "member").text = "%s:%d" % (HOST, each)
-        path = os.path.join(self.ctx.work, "hazelcast.%d.xml" % number)
+        path = os.path.join(ctx.work, "hazelcast.%d.xml" % number)
         _write(root, path)
-        return ["-Dvertx.hazelcast.config=" + path, "-Dhazelcast.local.localAddress=" + HOST, *self.OPENS]
+        return ["-Dvertx.hazelcast.config=" + path, "-Dhazelcast.local.localAddress=" + HOST, *cls.OPENS]
 
 
 class Infinispan(Manager):
