@@ -138,12 +138,14 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
 
 static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
+    const uint64_t since_ms = core->heard_ms != 0 ? core->heard_ms : core->sent_ms;
+
     if (core->state != VXC_CORE_HELLO) { /* else we do not know who is silent */
         core->silent_count = core->server.node_id == core->silent_node ? core->silent_count + 1 : 1;
         core->silent_node = core->server.node_id;
     }
     return vxc_error_set(err, VXC_ETIMEOUT, "no response from the server for %llu ms",
-                         (unsigned long long)(now_ms - core->heard_ms));
+                         (unsigned long long)(now_ms - since_ms));
 }
 
 /* ---- requests ---- */

@@ -199,6 +199,26 @@ static void an_idle_connection_is_pinged_and_a_silent_one_dropped(void **state)
     peer_deinit(&p);
 }
 
+static void a_server_that_never_responds_is_silent_since_the_connection(void **state)
+{
+    struct vxc_error err = {0};
+    char expected[64];
+    struct peer p;
+    uint64_t connected_ms;
+
+    (void)state;
+    peer_init(&p);
+    connected_ms = p.now_ms;
+    vxc_core_on_connected(p.core, p.now_ms);
+    do {
+        p.now_ms += 100;
+    } while (vxc_core_tick(p.core, p.now_ms, &err) == 0 && p.now_ms < 1000000);
+    (void)snprintf(expected, sizeof expected, "no response from the server for %llu ms",
+                   (unsigned long long)(p.now_ms - connected_ms));
+    assert_string_equal(err.text, expected);
+    peer_deinit(&p);
+}
+
 static void a_node_that_is_not_the_primary_is_left_and_the_request_kept(void **state)
 {
     struct outcome put;
@@ -314,6 +334,7 @@ int main(void)
         cmocka_unit_test(a_request_that_no_server_took_says_why),
         cmocka_unit_test(a_busy_server_is_asked_again_later_until_the_deadline),
         cmocka_unit_test(an_idle_connection_is_pinged_and_a_silent_one_dropped),
+        cmocka_unit_test(a_server_that_never_responds_is_silent_since_the_connection),
         cmocka_unit_test(a_node_that_is_not_the_primary_is_left_and_the_request_kept),
         cmocka_unit_test(bytes_may_come_one_by_one),
         cmocka_unit_test(nonsense_from_the_server_ends_the_connection_with_a_reason),
