@@ -209,7 +209,7 @@ int vxc_node_start(struct vxc_node *node, struct vxc_error *err);
 /* Returns the error that made the node stop, or 0 if it is running or was stopped on request.
  * VXC_EFOREIGN means that the cluster rejects the node permanently, because it was removed or
  * because its disk was wiped or rolled back to an older copy. The message describes how to rejoin.
- * Thread-safe. */
+ * VXC_ENOTFOUND means that its data directory was moved or deleted. Thread-safe. */
 int vxc_node_ended(const struct vxc_node *node, struct vxc_error *err);
 
 /* Returns the listen address after a successful start, such as "127.0.0.1:7400", or "" if the node

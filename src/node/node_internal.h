@@ -138,6 +138,7 @@ struct vxc_node {
     pid_t pid;       /* of the process that called start; 0 before that */
     bool vote_bound; /* the vote knows of which cluster it is */
     struct vxc_stop stop;
+    bool is_displaced;           /* see vxc_identity_is_displaced() */
     struct vxc_error ended;      /* code 0 = it runs, or was stopped; else why it could not go on */
     struct vxc_backups *backups; /* NULL = it makes none */
     bool dispatching;

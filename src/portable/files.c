@@ -43,6 +43,7 @@ int fstatat(int directory, const char *path, struct stat *status, int flags)
 
     *status = (struct stat){
         .st_mode = found.size < 0 ? S_IFDIR | 0700 : S_IFREG | 0600,
+        .st_ino = (ino_t)found.identity,
         .st_nlink = 1,
         .st_size = size,
         .st_blocks = (size + S_BLKSIZE - 1) / S_BLKSIZE,

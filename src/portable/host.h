@@ -24,6 +24,7 @@ enum { HOST_LOCK_TEST, HOST_LOCK_TRY, HOST_LOCK_WAIT };
 struct vxc_host_status {
     int64_t size; /* -1 = a directory */
     int64_t modified_ms;
+    int64_t identity; /* differs between files; always 0 on Windows */
 };
 
 /* `at` is an open file or directory, which `path` is relative to, or negative. */

@@ -400,12 +400,28 @@ int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *i
     return rv != 0 ? rv : vxc_identity_claim(identity, node_id, err);
 }
 
+bool vxc_identity_is_displaced(const struct vxc_identity *identity)
+{
+    char path[1200];
+    struct stat held;
+    struct stat named;
+
+    vxc_identity_path(identity, "lock", path);
+    if (stat(path, &named) == 0) {
+        return fstat(identity->lock_descriptor, &held) == 0 &&
+               (held.st_dev != named.st_dev || held.st_ino != named.st_ino);
+    }
+    /* An operator or a cleaner of temporary files may have deleted only the lock file. */
+    vxc_identity_path(identity, "log", path);
+    return stat(path, &named) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
 void vxc_identity_close(struct vxc_identity *identity, bool clean)
 {
     if (identity->lock_descriptor < 0) {
         return;
     }
-    if (clean) {
+    if (clean && !vxc_identity_is_displaced(identity)) {
         /* without it the state is walked */
         (void)write_from_spare(identity, "clean", "clean\n", true, NULL);
     }
@@ -432,7 +448,9 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
 {
-    (void)move_to_spare(identity, "endpoint"); /* it need not exist */
+    if (!vxc_identity_is_displaced(identity)) {
+        (void)move_to_spare(identity, "endpoint"); /* it need not exist */
+    }
 }
 
 void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,

@@ -54,6 +54,9 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
                                 struct vxc_error *err);
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity);
 
+/* Whether the directory was moved or deleted. Its path may then belong to another node. */
+bool vxc_identity_is_displaced(const struct vxc_identity *identity);
+
 /* For a member that is not told where to listen: where the others look for it. Without it nothing
  * is lost but that, so a failure is none. */
 void vxc_identity_write_port(const struct vxc_identity *identity, uint16_t port);

@@ -153,7 +153,7 @@ static void name_program(int pid, char *name, int size)
 
 static void look(void *data)
 {
-    const struct vxc_node *n = data;
+    struct vxc_node *n = data;
     struct vxc_health *health = n->health;
     struct vxc_health_sight sight = {.data = n->options.data, .reader_name = ""};
     const uint64_t now_ms = vxc_clock_ms(n->clock);
@@ -161,6 +161,12 @@ static void look(void *data)
 
     if (health == NULL || !vxc_node_is_started(n)) {
         return; /* it is starting, or being freed */
+    }
+    /* Other file systems may hang, or renumber their files. */
+    if (health->is_disk_local && vxc_identity_is_displaced(&n->identity)) {
+        n->is_displaced = true;
+        vxc_loop_wake(n->loop);
+        return;
     }
     look_at_log(n, &sight);
     if (n->store != NULL) {

@@ -29,7 +29,12 @@ static bool has_failed(struct vxc_node *n)
     struct vxc_error err = {0};
 
     vxc_node_record_fence(n);
-    if (refused != NULL && n->discover_names.count > 0) {
+    if (n->is_displaced) {
+        (void)vxc_error_set(&err, VXC_ENOTFOUND,
+                            "the data directory %.250s was moved or deleted while the node was "
+                            "running; stop a node first, and restart it with its new --data",
+                            n->identity.path);
+    } else if (refused != NULL && n->discover_names.count > 0) {
         (void)vxc_error_set(&err, refused->code,
                             "%.380s (with --discover, keep the options: the node joins again once "
                             "its data directory is empty)",

@@ -23,6 +23,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
@@ -129,7 +130,12 @@ final class HostFiles implements Host_Files {
                 return (flags & WRITE) != 0 ? -Errno.EISDIR : 0;
             }
             channel[0] = FileChannel.open(path, options(flags), permissions("rw-------"));
-            return 0;
+            try {
+                return identity(Files.readAttributes(path, BasicFileAttributes.class));
+            } catch (IOException e) {
+                channel[0].close();
+                throw e;
+            }
         });
         if (result < 0) {
             return (int) result;
@@ -138,8 +144,13 @@ final class HostFiles implements Host_Files {
         while (open.containsKey(fd)) {
             fd++;
         }
-        open.put(fd, new OpenFile(path, channel[0]));
+        open.put(fd, new OpenFile(path, channel[0], result));
         return fd;
+    }
+
+    /** Stands for the inode number, and is never negative. */
+    private static long identity(BasicFileAttributes attributes) {
+        return Integer.toUnsignedLong(Objects.hashCode(attributes.fileKey()));
     }
 
     private static Set<StandardOpenOption> options(int flags) {
@@ -162,14 +173,16 @@ final class HostFiles implements Host_Files {
     @Override
     public int status(int at, int text, int out) {
         Path path = resolve(at, text);
-        FileChannel channel = path != null && at >= 0 && memory.read(text) == 0 ? open.get(at).channel : null;
-        return store(out, path, values -> {
-            if (channel != null) {
-                values[0] = channel.size(); // it may have no name
+        OpenFile file = memory.read(text) == 0 ? open.get(at) : null;
+        return store(out, 3, path, values -> {
+            if (file != null && file.channel != null) { // it may have no name
+                values[0] = file.channel.size();
+                values[2] = file.identity;
             } else {
                 BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class);
                 values[0] = found.isDirectory() ? -1 : found.size();
                 values[1] = found.lastModifiedTime().toMillis();
+                values[2] = identity(found);
             }
         });
     }
@@ -177,7 +190,7 @@ final class HostFiles implements Host_Files {
     @Override
     public int space(int at, int text, int out) {
         Path path = resolve(at, text);
-        return store(out, path, values -> {
+        return store(out, 2, path, values -> {
             File directory = (Files.isDirectory(path) ? path : path.resolveSibling(".")).toFile();
             values[0] = directory.getTotalSpace();
             values[1] = directory.getUsableSpace();
@@ -188,15 +201,16 @@ final class HostFiles implements Host_Files {
         void run(long[] values) throws IOException;
     }
 
-    /** Writes the two numbers that the query finds. */
-    private int store(int out, Path path, Query query) {
-        long[] values = new long[2];
+    /** Writes the numbers that the query finds. */
+    private int store(int out, int count, Path path, Query query) {
+        long[] values = new long[count];
         long result = blocking(path, () -> {
             query.run(values);
             return 0;
         });
-        memory.writeLong(out, values[0]);
-        memory.writeLong(out + 8, values[1]);
+        for (int i = 0; i < count; i++) {
+            memory.writeLong(out + 8 * i, values[i]);
+        }
         return (int) result;
     }
 

@@ -18,11 +18,14 @@ final class OpenFile {
     boolean removed;
     /** null for a directory. */
     final FileChannel channel;
+    /** See {@link HostFiles#identity}. */
+    final long identity;
     long position;
     /** Of a directory that is being read. */
     Iterator<String> names;
 
-    OpenFile(Path path, FileChannel channel) {
+    OpenFile(Path path, FileChannel channel, long identity) {
+        this.identity = identity;
         this.path = path;
         this.channel = channel;
     }

@@ -103,7 +103,7 @@ class PagedMemoryTest {
     void aMappedFileSeesWritesAndOutgrowsTheCache(@TempDir Path directory) throws IOException {
         Path path = directory.resolve("file");
         try (FileChannel channel = FileChannel.open(path, CREATE, READ, WRITE)) {
-            OpenFile file = new OpenFile(path, channel);
+            OpenFile file = new OpenFile(path, channel, 0);
             int pages = Mappings.LOADED_PAGES_MAX + 1;
             int map = memory.mappings.map(file, (long) pages * PAGE_SIZE);
             byte[] bytes = {1, 2, 3, 4};
