@@ -76,7 +76,8 @@ final class NodeSettings {
         for (String key : fixed.fieldNames()) {
             if (config.containsKey(key)) {
                 throw new ExtensionConfigurationException("@VertxCluster sets \"" + key + "\" itself, to isolate the"
-                        + " test; remove it from the config or the customizer");
+                        + " test; remove it from the config or the customizer"
+                        + (key.equals("server") ? ". The JUnit parameter vxc.server.portable selects the server" : ""));
             }
         }
         return fixed.mergeIn(config);

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.BufferedReader;
 import java.io.FileInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -108,6 +109,7 @@ final class BundledProgram {
             Path directory = null;
             try {
                 directory = candidate.get();
+                requireLoadable(directory);
                 Path program = unpack(hash, Directories.createPrivate(directory));
                 if (!reasons.isEmpty()) {
                     onFallback.accept(directory + ": " + reasons.get(0));
@@ -124,6 +126,14 @@ final class BundledProgram {
         throw new IOException("cannot unpack the bundled " + name + "; set " + setting + "XDG_CACHE_HOME to a writable"
                 + " directory" + (isNative() ? " that allows execution" : "") + ":\n    "
                 + String.join("\n    ", reasons));
+    }
+
+    /** The JDK refers to a jar by a URL, in which "!/" ends the file name and emoji are encoded wrongly. */
+    private void requireLoadable(Path directory) throws IOException {
+        String path = directory + File.separator;
+        if (!isNative() && (path.contains("!" + File.separator) || path.length() != path.codePoints().count())) {
+            throw new IOException("Java cannot run a jar below a name that ends with \"!\" or contains an emoji");
+        }
     }
 
     private boolean isNative() {

@@ -116,7 +116,7 @@ final class NodeLog {
     }
 
     private static String printable(String line) {
-        return line.replaceAll("\\p{Cntrl}", "?");
+        return line.replace('\t', ' ').replaceAll("\\p{Cntrl}", "?");
     }
 
     private static void createPrivately(Path path) throws IOException {

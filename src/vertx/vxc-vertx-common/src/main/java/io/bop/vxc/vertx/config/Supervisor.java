@@ -44,7 +44,7 @@ final class Supervisor {
     private static final long ABORT_MS_MAX = 500;
     private static final int CONNECT_MS_MAX = 1000;
 
-    private static final int STATUS_JVM = 1;
+    private static final int STATUS_OTHER = 1;
     private static final int STATUS_CONFIGURATION = 2;
     private static final int STATUS_DIRECTORY = 5;
     private static final int STATUS_DATA = 6;
@@ -367,7 +367,7 @@ final class Supervisor {
         if (status == STATUS_DIRECTORY) {
             return "\nCheck the permissions and free space of " + files.data + "; a new server needs about 130 MiB";
         }
-        if ((status == STATUS_JVM || status == STATUS_INTERNAL) && config.isPortable() && !started) {
+        if (config.isPortable() && nodeLog.excerpt().contains("sun/misc/")) {
             return "\nThe portable vxcd runs on this application's Java runtime, " + System.getProperty("java.home")
                     + ". If it was built with jlink, it needs the module jdk.unsupported";
         }
@@ -444,10 +444,9 @@ final class Supervisor {
     }
 
     private String meaning(int status) {
-        if (status == STATUS_JVM && config.isPortable()) {
-            return "its JVM failed or was terminated"; // Windows has no status for signals
-        }
         switch (status) {
+            case STATUS_OTHER: // Windows has no status for signals
+                return config.isPortable() ? "an I/O error, or its JVM failed or was terminated" : "an I/O error";
             case 0:
                 return "stopped";
             case STATUS_CONFIGURATION:

@@ -685,7 +685,8 @@ public final class ClusterNode {
                                 + id + " has a new one, it is suspended and its HA verticles are stopped"
                         : "the cluster has not responded for so long that the session may have expired"
                                 + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
-                                + "): until it responds, this node is suspended and its HA verticles are stopped");
+                                + ", and less applies after a closed connection): until it responds, this node is"
+                                + " suspended and its HA verticles are stopped");
                 cutOff();
             }
         }

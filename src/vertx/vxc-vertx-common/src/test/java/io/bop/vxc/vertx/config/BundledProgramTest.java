@@ -94,6 +94,13 @@ class BundledProgramTest {
     }
 
     @Test
+    void aJarIsNotUnpackedWhereJavaCannotRunIt() throws IOException {
+        BundledProgram jar = new Bundle(top.resolve("node.jar"), PROGRAM).onClassPath(BundledNode::find).program(true);
+        assertEquals(top.resolve("data.bin"), unpack(jar, top.resolve("wow!").toString()).getParent());
+        assertTrue(warnings.get(0).contains("Java cannot run a jar"), warnings::toString);
+    }
+
+    @Test
     void oldBuildsAreRemoved() throws IOException {
         for (byte build = 0; build < 10; build++) {
             assertTrue(Files.exists(unpack(bundled(new byte[] {build}), null)));

@@ -302,7 +302,7 @@ class ManagedServerIT {
     @Test
     void aProgramThatSaysNothingIsAClearError() {
         String message = refused(new ServerConfig("false", null, 0, Collections.emptyList()));
-        assertEquals("false exited with status 1 (not a vxcd exit status) and produced no output", message);
+        assertEquals("false exited with status 1 (an I/O error) and produced no output", message);
     }
 
     private ServerConfig script(String text) throws IOException {
