@@ -64,6 +64,7 @@ vxc_add_test(java.embedded.statefulset TIER packaging COST 240 SLOTS 3 TIMEOUT 1
     ${embedded} tests/java/embedded/statefulset)
 vxc_add_test(java.embedded.runtimes TIER packaging COST 60 ${embedded} tests/java/embedded/runtimes)
 vxc_add_test(java.embedded.wine TIER packaging COST 120 ${embedded} tests/java/embedded/wine)
+vxc_add_test(java.embedded.wine-limits TIER packaging COST 120 ${embedded} tests/java/embedded/wine-limits)
 vxc_add_test(java.embedded.wine-junit TIER packaging COST 120 ${embedded} tests/java/embedded/wine-junit)
 vxc_add_test(java.embedded.wine-build TIER packaging COST 600 SLOTS 3 TIMEOUT 3600 LOCK maven
     ${embedded} tests/java/embedded/wine-build)

@@ -4,12 +4,14 @@
 . "$(dirname "$0")/helper.bash"
 use_hang_timeout
 
+: "${PORTABLE_CONNECTIONS:=4990}" # vxc bench needs a few more
 data=$work/data
 state=$data/state/data.mdb
 
 portable node_start "$data"
 equal 'it uses 256 MiB of memory, half of it as cache' $((128 << 20)) "$(status_value bounds.clean_rows.limit)"
-check 'it serves nearly 5000 connections' vxc bench --op map-get --keys 10 --connections 4990 --count 10000
+check "it serves $PORTABLE_CONNECTIONS connections" \
+    vxc bench --op map-get --keys 10 --connections "$PORTABLE_CONNECTIONS" --count 10000
 head -c $((16 * 1048576 - 128 * 1024)) /dev/urandom >"$work/largest"
 vxc map put m largest - <"$work/largest"
 check 'it stores the largest value' cmp -n "$(stat -c %s "$work/largest")" "$work/largest" <(vxc map get m largest)
@@ -36,11 +38,9 @@ for ((i = 1; i < blocks; i++)); do
 done
 check 'deleting data lets it write again' wait_until "$hang_seconds" vxc map put m key "$(printf '%0100000d' 1)"
 is_compacted() {
-    node_stop
-    portable node_start "$data"
     [ "$(stat -c %s "$state")" -lt $((128 << 20)) ]
 }
-check 'a restart compacts the state' wait_until "$hang_seconds" is_compacted
+check 'the state is compacted' wait_until "$hang_seconds" is_compacted
 equal 'which keeps the rest' 320 "$(map_lines block0 | wc -l)"
 node_stop
 

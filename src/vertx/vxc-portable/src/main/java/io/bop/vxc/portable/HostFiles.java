@@ -145,6 +145,7 @@ final class HostFiles implements Host_Files {
             fd++;
         }
         open.put(fd, new OpenFile(path, channel[0], result));
+        open.get(fd).readOnly = (flags & (WRITE | CREATE)) == 0;
         return fd;
     }
 
@@ -236,7 +237,17 @@ final class HostFiles implements Host_Files {
     public int rename(int fromAt, int fromText, int toAt, int toText) {
         Path from = resolve(fromAt, fromText);
         Path to = resolve(toAt, toText);
+        // Windows cannot replace an open file. A compaction keeps the old state open only to close it later.
+        List<FileChannel> readers = new ArrayList<>();
+        for (OpenFile file : open.values()) {
+            if (!POSIX && file.readOnly && file.channel != null && file.isAt(to)) {
+                readers.add(file.channel);
+            }
+        }
         return from == null ? -Errno.EINVAL : change(to, from, () -> {
+            for (FileChannel reader : readers) {
+                reader.close();
+            }
             if (!POSIX && Files.isDirectory(to)) {
                 Files.delete(to); // POSIX replaces an empty directory
             }

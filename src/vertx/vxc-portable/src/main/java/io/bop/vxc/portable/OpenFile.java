@@ -20,6 +20,7 @@ final class OpenFile {
     final FileChannel channel;
     /** See {@link HostFiles#identity}. */
     final long identity;
+    boolean readOnly;
     long position;
     /** Of a directory that is being read. */
     Iterator<String> names;
