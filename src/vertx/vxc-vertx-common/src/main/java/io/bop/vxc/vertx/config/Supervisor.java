@@ -367,7 +367,7 @@ final class Supervisor {
         if (status == STATUS_DIRECTORY) {
             return "\nCheck the permissions and free space of " + files.data + "; a new server needs about 130 MiB";
         }
-        if (config.isPortable() && nodeLog.excerpt().contains("sun/misc/")) {
+        if (config.isPortable() && nodeLog.excerpt().contains("sun.misc.")) {
             return "\nThe portable vxcd runs on this application's Java runtime, " + System.getProperty("java.home")
                     + ". If it was built with jlink, it needs the module jdk.unsupported";
         }
