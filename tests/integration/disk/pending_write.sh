@@ -39,13 +39,33 @@ start_waiting() { # NAME COMMAND…
     check "$1 waits and names the segment" grep -q "$data/log/.*can still write" "$node_log"
 }
 
-PATH=${PREDECESSOR:+${PREDECESSOR%/*}:}$PATH node_start "$data"
-vxc map put m before v || give_up 'a write'
-check 'a dump does not wait for a running node' vxc dump --data "$data"
-vxc -q status --checkpoint >/dev/null # a delayed commit would keep the process from exiting
-{ limit_writes 20 && echo "$node" >"$group/cgroup.procs"; } || give_up 'an I/O limit'
-! "$VXC_BIN/vxc" --timeout 1s map put m unacknowledged v 2>/dev/null || give_up 'the write is delayed'
-node_kill
+has_exited() {
+    ! kill -0 "$node" 2>/dev/null
+}
+
+is_writing() {
+    [ "$(status_value 'last_index > .durable_index')" = true ]
+}
+
+# Fails if the limit has delayed a background write too. The process then exits only after all of its writes.
+kill_during_write() {
+    vxc -q status --checkpoint >/dev/null # no commit is due afterwards
+    { limit_writes 20 && echo "$node" >"$group/cgroup.procs"; } || give_up 'an I/O limit'
+    ! "$VXC_BIN/vxc" --timeout 1s map put m unacknowledged v 2>/dev/null || give_up 'the write is delayed'
+    local pending=yes
+    is_writing && kill -9 "$node" && wait_until 10 has_exited 2>/dev/null || pending=''
+    [ -n "$pending" ] || limit_writes 0
+    node_kill
+    [ -n "$pending" ]
+}
+
+for ((attempt = 1; ; attempt++)); do
+    PATH=${PREDECESSOR:+${PREDECESSOR%/*}:}$PATH node_start "$data"
+    vxc map put m before v || give_up 'a write'
+    check 'a dump does not wait for a running node' vxc dump --data "$data"
+    kill_during_write && break
+    [ "$attempt" -lt 5 ] || give_up 'only the write to the log outlives the node'
+done
 
 start_waiting 'a dump' vxc dump --data "$data"
 node_stop
