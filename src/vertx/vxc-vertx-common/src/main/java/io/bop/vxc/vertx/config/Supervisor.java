@@ -42,6 +42,8 @@ final class Supervisor {
     private static final long TAKEOVER_MS_PORTABLE = 10_000;
     /** Milliseconds that stopping waits for a node that has not finished starting, and so may not handle signals. */
     private static final long ABORT_MS_MAX = 500;
+    /** Milliseconds that a killed node may take to exit. Until then, Windows cannot remove its directory. */
+    private static final long KILL_MS_MAX = 5000;
     private static final int CONNECT_MS_MAX = 1000;
 
     private static final int STATUS_OTHER = 1;
@@ -416,13 +418,18 @@ final class Supervisor {
     }
 
     private void awaitChild(long endMs) {
-        while (child != null && child.isAlive() && nowMs() < endMs) {
-            pause(POLL_MS_BUSY);
-        }
         if (child != null) {
+            awaitExit(endMs);
             child.destroyForcibly();
+            awaitExit(nowMs() + KILL_MS_MAX);
         }
         child = null;
+    }
+
+    private void awaitExit(long endMs) {
+        while (child.isAlive() && nowMs() < endMs) {
+            pause(POLL_MS_BUSY);
+        }
     }
 
     /** Only stop() ends this thread: the node must outlast a container that interrupts all threads. */
