@@ -49,14 +49,11 @@ static int refuse(const char *name, const char *feature, struct vxc_error *err)
 
 static int check_options(const struct vxc_config *config, struct vxc_error *err)
 {
-    const struct vxc_config defaults = vxc_config_defaults();
-
     for (size_t i = 0; i < sizeof unsupported / sizeof unsupported[0]; i++) {
         const char *name = unsupported[i].option;
         const struct vxc_option *option = vxc_option_find(name, strlen(name));
 
-        if (strcmp(vxc_option_text(config, option, (char[64]){0}),
-                   vxc_option_text(&defaults, option, (char[64]){0})) != 0) {
+        if (!vxc_option_has_default(config, option)) {
             return refuse(name, unsupported[i].feature, err);
         }
     }

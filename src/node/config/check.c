@@ -273,17 +273,23 @@ static int check_heartbeat(const struct vxc_config *config, struct vxc_error *er
                          good_heartbeat_ms(config->election_timeout_ms));
 }
 
-int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
+bool vxc_option_has_default(const struct vxc_config *config, const struct vxc_option *o)
 {
     const struct vxc_config defaults = vxc_config_defaults();
+    char value[64];
+    char other[64];
 
+    return strcmp(vxc_option_text(config, o, value), vxc_option_text(&defaults, o, other)) == 0;
+}
+
+int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
+{
     for (size_t i = 0; !config->is_vxcd && i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         char value[64];
         char other[64];
 
-        if ((o->traits & VXCD_ONLY) != 0 &&
-            strcmp(vxc_option_text(config, o, value), vxc_option_text(&defaults, o, other)) != 0) {
+        if ((o->traits & VXCD_ONLY) != 0 && !vxc_option_has_default(config, o)) {
             vxc_option_variable(o, other);
             return vxc_error_set(
                 err, VXC_EINVAL,

@@ -62,6 +62,8 @@ bool vxc_option_is_text(const struct vxc_option *o);
  * `where`, the value and its range. */
 int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
                    const char *value, struct vxc_error *err);
+/* Whether its value equals the default, even if it was given. */
+bool vxc_option_has_default(const struct vxc_config *config, const struct vxc_option *o);
 /* VXC_EINVAL if an option is set that only vxcd implements, and this is not vxcd. */
 int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err);
 /* Its value in a form that the option accepts; `buffer` is used unless the value is a text. */
