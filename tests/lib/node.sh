@@ -190,6 +190,24 @@ node_stop() {
     node=''
 }
 
+# process_has_exited PID
+process_has_exited() {
+    ! kill -0 "$1" 2>/dev/null
+}
+
+# start_owner FILE BYTE: a process that locks this byte of the file of --owner-lock. Its id is in $owner.
+start_owner() {
+    rm -f "$work/locked"
+    python3 -c 'import fcntl, sys, time
+with open(sys.argv[1], "a") as file:
+    fcntl.lockf(file, fcntl.LOCK_EX, 1, int(sys.argv[2]))
+    open(sys.argv[3], "w").close()
+    time.sleep(600)' "$1" "$2" "$work/locked" &
+    owner=$!
+    at_exit "kill $owner 2>/dev/null"
+    wait_until "$hang_seconds" test -e "$work/locked" || give_up 'the owner did not get its lock'
+}
+
 # status_value FIELD: from the running node.
 status_value() {
     vxc --timeout "${hang_seconds}s" status -o json | jq -r ".$1"

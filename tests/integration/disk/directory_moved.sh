@@ -6,14 +6,10 @@ use_hang_timeout
 
 data=$work/data
 
-has_exited() {
-    ! kill -0 "$1" 2>/dev/null
-}
-
 # stops_by_itself NAME PID LOG
 stops_by_itself() {
     local status=0
-    wait_until "$hang_seconds" has_exited "$2" || kill -9 "$2"
+    wait_until "$hang_seconds" process_has_exited "$2" || kill -9 "$2"
     wait "$2" || status=$?
     equal "$1" '1 yes' "$status $(grep -q 'was moved or deleted' "$3" && echo yes)"
 }

@@ -39,10 +39,6 @@ start_waiting() { # NAME COMMAND…
     check "$1 waits and names the segment" grep -q "$data/log/.*can still write" "$node_log"
 }
 
-has_exited() {
-    ! kill -0 "$node" 2>/dev/null
-}
-
 is_writing() {
     [ "$(status_value 'last_index > .durable_index')" = true ]
 }
@@ -53,7 +49,7 @@ kill_during_write() {
     { limit_writes 20 && echo "$node" >"$group/cgroup.procs"; } || give_up 'an I/O limit'
     ! "$VXC_BIN/vxc" --timeout 1s map put m unacknowledged v 2>/dev/null || give_up 'the write is delayed'
     local pending=yes
-    is_writing && kill -9 "$node" && wait_until 10 has_exited 2>/dev/null || pending=''
+    is_writing && kill -9 "$node" && wait_until 10 process_has_exited "$node" 2>/dev/null || pending=''
     [ -n "$pending" ] || limit_writes 0
     node_kill
     [ -n "$pending" ]

@@ -5,19 +5,6 @@
 
 lock=$work/owners
 
-# start_owner BYTE: a process that locks this byte of the file. Its id is in $owner.
-start_owner() {
-    rm -f "$work/locked"
-    python3 -c 'import fcntl, sys, time
-with open(sys.argv[1], "a") as file:
-    fcntl.lockf(file, fcntl.LOCK_EX, 1, int(sys.argv[2]))
-    open(sys.argv[3], "w").close()
-    time.sleep(600)' "$lock" "$1" "$work/locked" &
-    owner=$!
-    at_exit "kill $owner 2>/dev/null"
-    wait_until "$hang_seconds" test -e "$work/locked" || give_up 'the owner did not get its lock'
-}
-
 kill_owner() {
     kill -9 "$1"
     wait "$1" 2>/dev/null
@@ -28,17 +15,17 @@ equal 'a missing file is a configuration error' 2 $?
 check 'the error names the file' grep -q "cannot lock $lock: No such file" "$work/err"
 check 'no data directory is created' test ! -e "$work/data"
 
-start_owner 0
+start_owner "$lock" 0
 first=$owner
 node_start "$work/data" --owner-lock "$lock"
 equal 'the node leads its own session' "$node" "$(cut -d ' ' -f 6 "/proc/$node/stat")"
-start_owner 1
+start_owner "$lock" 1
 kill_owner "$first"
 check 'the node serves the second owner after the first is killed' vxc map put m k v
 kill_owner "$owner"
 wait_until "$hang_seconds" grep -q 'owners gone' "$node_log" || give_up 'the node outlives its owners'
 
-start_owner 0
+start_owner "$lock" 0
 check 'a new owner gets its lock only after a clean shutdown' test -e "$work/data/clean"
 wait "$node"
 equal 'the exit status is 0' 0 $?

@@ -83,14 +83,7 @@ node_stop
 portable refuses "the directory of a cluster's member is refused" 2 "several members.*$remedy" vxcd --data "$work/member"
 
 # Ctrl-C in the terminal of the application that has started the node.
-python3 -c 'import fcntl, sys, time
-with open(sys.argv[1], "a") as file:
-    fcntl.lockf(file, fcntl.LOCK_EX, 1)
-    open(sys.argv[2], "w").close()
-    time.sleep(600)' "$work/owners" "$work/locked" &
-owner=$!
-at_exit "kill $owner 2>/dev/null"
-wait_until "$hang_seconds" test -e "$work/locked" || give_up 'the owner did not get its lock'
+start_owner "$work/owners" 0
 VXCD_TEMPORARY_DIRECTORY=$work/other VXC_NODE_WRAPPER='env --default-signal' \
     portable node_start "$data" --owner-lock "$work/owners"
 kill -INT "$node" && kill -HUP "$node" && kill -TSTP "$node" && kill -USR1 "$node"
