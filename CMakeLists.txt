@@ -24,7 +24,7 @@ check_symbol_exists(__GLIBC__ features.h VXC_HAVE_GLIBC)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT VXC_HAVE_GLIBC)
     unset(VXC_HAVE_GLIBC CACHE) # check again once the headers are installed
     message(FATAL_ERROR "The C code of vertx-cluster needs Linux and the headers of glibc. With musl, use the static "
-        "programs; on macOS and Windows, use the container image. See docs/install.md.")
+        "programs; on macOS and Windows, use the container image. See docs/operators/install.md.")
 endif()
 
 include(CMakeDependentOption)

@@ -1,4 +1,4 @@
-# The programs that docs/embedding.md shows: built with everything else, and run as tests.
+# The programs that docs/developers/embedding.md shows: built with everything else, and run as tests.
 if(VXC_TESTS)
     # vxc_example(NAME LINK …): NAME.c as the program example_NAME, known to ctest as examples.NAME. It
     # gets a folder that is not there yet, for its data, and has to exit with 0.
@@ -40,6 +40,6 @@ if(VXC_TESTS)
     vxc_client_example(client_uv LINK PkgConfig::UV)
     vxc_client_example(client_async)
 
-    # What docs/embedding.md shows of the programs is what is in them.
+    # What docs/developers/embedding.md shows of the programs is what is in them.
     vxc_add_test(examples.shown SINGLE_CASE COMMAND docs/examples/shown)
 endif()

@@ -1,4 +1,4 @@
-/* Runs a node in the program's event loop and sends it frames (docs/protocol.md) over an in-process
+/* Runs a node in the program's event loop and sends it frames (docs/reference/protocol.md) over an in-process
  * connection, as a custom transport would.
  *
  * Usage: node_process DIR */

@@ -115,7 +115,7 @@ static inline struct vxc_bytes vxc_text(const char *text)
 
 /* The operations. Each comment lists the vxc_request fields that the operation reads and, after the
  * arrow, the vxc_reply fields that it fills. The numbers are the message kinds of
- * docs/protocol.md. */
+ * docs/reference/protocol.md. */
 enum vxc_operation {
     VXC_CALL_NAMESPACE_LIST = 113, /* → rows of (name) */
     VXC_CALL_SESSION_LIST = 124,   /* cursor limit_rows → rows of (id, record) */
@@ -206,13 +206,13 @@ enum vxc_operation {
      * node, which must be in that site, and is never retried or redirected. Use a client with one
      * endpoint, vxc_client_stay(), no session, and a timeout above four election timeouts. */
     VXC_CALL_SITE_FAILOVER = 278,
-    /* Users. Each list starts with its length as a little-endian u32 (docs/protocol.md). */
+    /* Users. Each list starts with its length as a little-endian u32 (docs/reference/protocol.md). */
     VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
     VXC_CALL_USER_SET = 283,    /* name, id: flags, key: grants, value: tokens, expected:
                                   certificates, expected_number: if_index → found: created */
     VXC_CALL_USER_REMOVE = 284, /* name → found: existed */
 
-    /* Tenant limits (docs/protocol.md). */
+    /* Tenant limits (docs/reference/protocol.md). */
     VXC_CALL_LIMIT_SET = 285, /* id: resource, name, number: limit, 0 removes it → number: usage */
     VXC_CALL_LIMIT_LIST = 286 /* cursor limit_rows → rows of (name, limit_info) */
 };

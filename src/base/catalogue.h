@@ -1,5 +1,5 @@
 /* What errors, events of the log and exit statuses mean, and what to do: the rows of error.def,
- * event.def and exit.def as one list, for `vxc explain` and docs/events.md. */
+ * event.def and exit.def as one list, for `vxc explain` and docs/reference/events.md. */
 #ifndef VXC_BASE_CATALOGUE_H
 #define VXC_BASE_CATALOGUE_H
 

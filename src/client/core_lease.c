@@ -1,4 +1,4 @@
-/* The client's side of the lease protocol (docs/leases.md).
+/* The client's side of the lease protocol (docs/reference/leases.md).
  *
  * The session is in doubt after nine tenths of its timeout, counted from when the last confirmed
  * request was sent, or after nine tenths of its grace period. The last tenth covers clock drift.

@@ -55,7 +55,7 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
             "node %" PRIu64
             " has a different data directory than before: its disk was wiped, or another node uses "
             "its id; it may have lost acknowledged writes and cannot rejoin: " COME_BACK
-            "; if there is no primary, see docs/recovery.md",
+            "; if there is no primary, see docs/operators/recovery.md",
             who->id);
     }
     return judge_life(who, member.life, err);

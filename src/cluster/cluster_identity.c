@@ -128,7 +128,7 @@ int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction 
     return vxc_error_set(err, VXC_EFOREIGN,
                          "node %" PRIu64 " belongs to a different cluster (%s) than node %" PRIu64
                          " (%s%s): check the addresses and data directories, and stop the nodes of "
-                         "the wrong cluster (docs/recovery.md, Split brain)",
+                         "the wrong cluster (docs/operators/recovery.md, Split brain)",
                          who->id, theirs, c->node_id,
                          !has_id(c) && c->is_pinned ? "--cluster-id " : "", ours);
 }
@@ -188,11 +188,12 @@ int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *
     if (!who->of_cluster || !vxc_cluster_has_lost_disk(c, who)) { /* a wiped node has no id */
         return 0;
     }
-    (void)vxc_error_set(err, VXC_ECONFLICT,
-                        "node %" PRIu64 " was restored again, but node %" PRIu64
-                        " has an earlier data directory of the same cluster; keep the side with "
-                        "the data you want and stop the other (docs/recovery.md, Split brain)",
-                        who->id, c->node_id);
+    (void)vxc_error_set(
+        err, VXC_ECONFLICT,
+        "node %" PRIu64 " was restored again, but node %" PRIu64
+        " has an earlier data directory of the same cluster; keep the side with "
+        "the data you want and stop the other (docs/operators/recovery.md, Split brain)",
+        who->id, c->node_id);
     vxc_cluster_report_conflict(c, who->id, err->text);
     return VXC_ECONFLICT;
 }

@@ -139,17 +139,18 @@ int vxc_link_on_other_epoch(struct link *link, int code)
     char text[VXC_ERROR_TEXT_MAX];
 
     if (code == VXC_ECONFLICT) {
-        (void)snprintf(text, sizeof text,
-                       "node %" PRIu64
-                       " in site %s took part in a different failover of the same epoch: choose "
-                       "one side and stop the other (docs/sites.md, 'What is not guaranteed')",
-                       link->peer->id, vxc_cluster_site(c, link->peer->id));
+        (void)snprintf(
+            text, sizeof text,
+            "node %" PRIu64
+            " in site %s took part in a different failover of the same epoch: choose "
+            "one side and stop the other (docs/operators/sites.md, 'What is not guaranteed')",
+            link->peer->id, vxc_cluster_site(c, link->peer->id));
         vxc_cluster_report_conflict(c, link->peer->id, text);
     } else if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
         vxc_cluster_take_refusal(
             c, code, vxc_conn_address(link->conn),
             "another site is active in a newer epoch, and this voter may have writes that it "
-            "lacks: see docs/sites.md, 'Lost writes' and 'Failback'");
+            "lacks: see docs/operators/sites.md, 'Lost writes' and 'Failback'");
     }
     return code == VXC_ECONFLICT || code == VXC_EFOREIGN ? 0 : code;
 }

@@ -545,7 +545,7 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
                              "the state of node %" PRIu64
                              " has no sites: a member ran a release without them, or this node "
                              "never caught up; try another member of the site, or restore a "
-                             "snapshot (docs/recovery.md)",
+                             "snapshot (docs/operators/recovery.md)",
                              replica->options.node_id);
     }
     rv = vxc_replica_find_site(replica, site, err);

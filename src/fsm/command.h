@@ -23,7 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* State formats (docs/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
+/* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
     VXC_FORMAT_LISTS = 1,     /* one row per address; events contain full lists */
     VXC_FORMAT_DELTAS = 2,    /* one row per registration; events contain changes */

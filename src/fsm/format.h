@@ -18,7 +18,8 @@ const char *vxc_op_format_error(uint16_t op);
 /* The highest peer protocol version of a member that supports this format and no later one. */
 static inline uint8_t vxc_format_peer_version(unsigned format)
 {
-    static_assert(VXC_FORMAT_LATEST + 1 == VXC_FORMAT_LATEST_PEER_VERSION, "see docs/format.md");
+    static_assert(VXC_FORMAT_LATEST + 1 == VXC_FORMAT_LATEST_PEER_VERSION,
+                  "see docs/reference/format.md");
     return (uint8_t)(format + 1);
 }
 

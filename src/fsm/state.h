@@ -5,7 +5,7 @@
  * nothing can fail any more. A result starts as {0}; vxc_result_fail() makes it an error.
  *
  * Rows. Each has a checksum before its body, which belongs to storage/. All layouts are in
- * docs/format.md.
+ * docs/reference/format.md.
  *
  *   database       key                             body
  *   meta           "fsm"                           next object id, next token, cluster time, counts

@@ -1,4 +1,4 @@
-/* The primary's side of the lease protocol (docs/leases.md).
+/* The primary's side of the lease protocol (docs/reference/leases.md).
  *
  * The primary judges by its own monotonic clock: a session that was silent for its timeout is
  * proposed for expiry. All leases begin anew when a primary takes over, a gap of the loop over a

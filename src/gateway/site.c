@@ -51,11 +51,11 @@ static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
         const uint8_t version = g->options.version_of(g->options.data, members[i].id);
 
         if (version != 0 && version < VXC_PEER_VERSION_SITES) {
-            return vxc_error_set(err, VXC_EUNSUPPORTED,
-                                 "member %" PRIu64
-                                 " runs a release that does not support sites, or holds an older "
-                                 "--state-format: upgrade all members first (docs/upgrade.md)",
-                                 members[i].id);
+            return vxc_error_set(
+                err, VXC_EUNSUPPORTED,
+                "member %" PRIu64 " runs a release that does not support sites, or holds an older "
+                "--state-format: upgrade all members first (docs/operators/upgrade.md)",
+                members[i].id);
         }
     }
     return 0;

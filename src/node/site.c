@@ -121,7 +121,7 @@ int vxc_fence_read(const char *data, struct vxc_fence *fence, struct vxc_error *
         !vxc_site_name_is_valid(vxc_slice_of_string(fence->site))) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "%s/" FENCE_FILE " is corrupt; it marks a node that a site failover "
-                             "has removed (docs/sites.md)",
+                             "has removed (docs/operators/sites.md)",
                              data);
     }
     fence->epoch = strtoull(words[0], NULL, 10);

@@ -8,7 +8,8 @@
 #include <limits.h>
 #include <string.h>
 
-#define USE_NATIVE "run the native vxcd on Linux or in a container (see docs/portable.md)"
+#define USE_NATIVE                                                                                 \
+    "run the native vxcd on Linux or in a container (see docs/developers/portable.md)"
 
 /* MiB of --memory that the node uses at most: the heap of the JVM holds several times as much */
 enum { MEMORY_MIB_MAX = 256 };

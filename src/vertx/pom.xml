@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The Java side of vertx-cluster: docs/java.md. `mvn -B -f src/vertx verify` builds and tests all of it. -->
+<!-- The Java side of vertx-cluster: docs/developers/java.md. `mvn -B -f src/vertx verify` builds and tests all of it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

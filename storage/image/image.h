@@ -1,4 +1,4 @@
-/* Image files: a whole state in one file (docs/format.md). `vxc snapshot` saves, checks, shows and
+/* Image files: a whole state in one file (docs/reference/format.md). `vxc snapshot` saves, checks, shows and
  * restores them, and a node sends one to a member that is far behind.
  *
  * An image is a compact copy of the LMDB environment at one commit, cut into chunks that carry

@@ -60,7 +60,7 @@ int vxc_image_arrival_look(struct vxc_image_arrival *arrival, struct vxc_error *
 /* Closes the file, which stays. A zeroed one whose fd is -1 is fine. */
 void vxc_image_arrival_end(struct vxc_image_arrival *arrival);
 
-/* Whose image a file is of; docs/format.md. */
+/* Whose image a file is of; docs/reference/format.md. */
 struct vxc_image_origin {
     uint64_t peer;  /* who has it */
     uint64_t image; /* by which name; no two images have the same */

@@ -11,7 +11,7 @@ static const uint8_t MAGIC[8] = "VXCIMAGE";
 static const uint8_t CHUNK_MARK[4] = "CHNK";
 static const uint8_t TRAILER_MARK[4] = "TAIL";
 
-/* Header; all parts: docs/format.md. The CRC covers what follows it. */
+/* Header; all parts: docs/reference/format.md. The CRC covers what follows it. */
 enum {
     AT_CRC = 8,
     AT_SIZE = 12,

@@ -1,4 +1,4 @@
-/* The bytes of image files: header, chunks, trailer. Pure; docs/format.md has the layout.
+/* The bytes of image files: header, chunks, trailer. Pure; docs/reference/format.md has the layout.
  *
  * Every part has its CRC at the same place in every version, so that it is checked before anything
  * else is believed. Errors speak of offsets within the file.

@@ -1,4 +1,4 @@
-/* The log's formats: encode and decode, pure. docs/format.md says the same in words.
+/* The log's formats: encode and decode, pure. docs/reference/format.md says the same in words.
  *
  * A log is one base record and segments. A segment is one header block and then units, each at a
  * multiple of VXC_LOG_BLOCK_SIZE; a unit is a header and records, padded with zeros. All numbers

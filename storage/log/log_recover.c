@@ -1,4 +1,4 @@
-/* Recovery: what is on disk → what the log holds. The rules are written down in docs/format.md.
+/* Recovery: what is on disk → what the log holds. The rules are written down in docs/reference/format.md.
  *
  * Units are read in order of segment and place; each must carry the next sequence. The first place
  * where the next unit is not found is the end of the log, or a hole. Whatever lies behind it is
@@ -6,7 +6,7 @@
  * that any of them carries, or that the base record carries, decides: if it reaches the missing
  * unit, that one was durable once, and this is damage: reported, never cut. If not, it is a torn
  * tail: at most VXC_LOG_INFLIGHT_MAX units that were in flight together, none of which was ever
- * acknowledged unless the last marker was lost with it (docs/format.md, "Undetectable
+ * acknowledged unless the last marker was lost with it (docs/reference/format.md, "Undetectable
  * corruption"). A torn tail is cut: the base record stops counting later segments, these are
  * unlinked, the torn units in this one are zeroed, and all is flushed before open returns.
  *

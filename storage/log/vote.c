@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* One copy on disk (little-endian; docs/format.md). The CRC covers all that follows it and stands
+/* One copy on disk (little-endian; docs/reference/format.md). The CRC covers all that follows it and stands
  * at the same place in every version, so that it can be checked before the version is believed. */
 enum {
     AT_MAGIC = 0,       /* 8 bytes */

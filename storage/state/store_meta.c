@@ -52,7 +52,7 @@ int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val val
     return 0;
 }
 
-/* Layout of the commit row: docs/format.md, "Meta rows". */
+/* Layout of the commit row: docs/reference/format.md, "Meta rows". */
 void vxc_store_commit_encode(const struct vxc_store_meta *meta, const struct vxc_store_sums *sums,
                              uint8_t out[VXC_STORE_COMMIT_SIZE])
 {

@@ -14,6 +14,6 @@ target_link_libraries(floor_probe PRIVATE Threads::Threads)
 add_executable(paced_load paced_load.c)
 target_link_libraries(paced_load PRIVATE vxc_client)
 add_subdirectory(peers)
-# docs/performance.md and its charts match published.json.
+# docs/reference/performance.md and its charts match published.json.
 vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
 vxc_add_test(limits TIER limits SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

@@ -1,4 +1,4 @@
-"""Writes docs/performance.md and its charts from template.md and the published figures.
+"""Writes docs/reference/performance.md and its charts from template.md and the published figures.
 
 The template is a str.format string: `{tables[NAME]}` is a table from this module, and `{SECTION[ROW][COLUMN]}` is a
 figure from published.json. Paragraphs are rewrapped after the figures are inserted. A heading whose text uses the
@@ -19,6 +19,7 @@ from sections import cluster, scale, sites, vertx
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
             "vertx-hazelcast": "Hazelcast", "vertx-infinispan": "Infinispan"}
+PAGE = "reference/performance.md"
 SOURCES = {"machine": "hardware", "throughput": "one node: throughput", "latency": "one node: latency",
            "cluster": "three nodes", "failover": "failover", "crowd": "failover, 1,000 clients",
            "vertx": "cluster managers", "growth": "many consumers", "scale": "memory and key count", "tls": "TLS",
@@ -121,7 +122,7 @@ def write(docs: str, data: Data) -> None:
     tables = {name: make(data) for name, make in TABLES.items() if "{tables[%s]}" % name in template}
     text = template.format(tables=tables, **data)
     Path(docs, "pictures").mkdir(exist_ok=True)
-    Path(docs, "performance.md").write_text("\n\n".join(map(_wrap, text.strip().split("\n\n"))) + "\n",
-                                            encoding="utf-8")
+    Path(docs, PAGE).parent.mkdir(exist_ok=True)
+    Path(docs, PAGE).write_text("\n\n".join(map(_wrap, text.strip().split("\n\n"))) + "\n", encoding="utf-8")
     for name, svg in pictures.charts(data).items():
         Path(docs, "pictures", name).write_text(svg, encoding="utf-8")

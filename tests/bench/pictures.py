@@ -1,4 +1,4 @@
-"""The charts of docs/performance.md, drawn from the same published figures as its tables."""
+"""The charts of docs/reference/performance.md, drawn from the same published figures as its tables."""
 import figures
 from bar_chart import Bar, Group, draw
 from published import Data

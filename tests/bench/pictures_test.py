@@ -1,4 +1,4 @@
-"""Tests the charts, and that docs/performance.md and its charts match published.json."""
+"""Tests the charts, and that docs/reference/performance.md and its charts match published.json."""
 import os
 import shutil
 import sys
@@ -88,7 +88,7 @@ class Page(unittest.TestCase):
         """If this fails, run `tests/bench/run --render`."""
         data = published.load()
         page.write(str(self.directory), data)
-        for name in ["performance.md", *("pictures/" + chart for chart in pictures.charts(data))]:
+        for name in [page.PAGE, *("pictures/" + chart for chart in pictures.charts(data))]:
             self.assertEqual((self.directory / name).read_bytes(), Path(DOCS, name).read_bytes(), name)
 
     def test_a_full_run_replaces_every_figure(self) -> None:
@@ -103,12 +103,12 @@ class Page(unittest.TestCase):
             self.assertEqual(rows["commit"], "abcdef0", name)
             self.assertEqual(set(rows), set(before.get(name, rows)), name)
         page.write(str(self.directory), data)
-        self.assertIn("\n## Two sites\n", (self.directory / "performance.md").read_text(encoding="utf-8"))
+        self.assertIn("\n## Two sites\n", (self.directory / page.PAGE).read_text(encoding="utf-8"))
 
     def test_only_the_heading_of_an_unpublished_section_is_omitted(self) -> None:
         def headings(data: published.Data) -> set[str]:
             page.write(str(self.directory), data)
-            lines = (self.directory / "performance.md").read_text(encoding="utf-8").splitlines()
+            lines = (self.directory / page.PAGE).read_text(encoding="utf-8").splitlines()
             return {line for line in lines if line.startswith("#")}
         data = published.load()
         before = headings(data)

@@ -1,4 +1,4 @@
-"""published.json: the measurements in docs/performance.md, each section with its commit and date."""
+"""published.json: the measurements in docs/reference/performance.md, each section with its commit and date."""
 import json
 from pathlib import Path
 from typing import Any

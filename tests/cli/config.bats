@@ -174,11 +174,11 @@ both_exit() { # STATUS LINES [FLAG…]
 }
 
 # The tables of the page are these rows: when this fails, its output is what the page has to say.
-@test "docs/configuration.md has each option as the program has it" {
+@test "docs/operators/configuration.md has each option as the program has it" {
     vxc config default -o json | jq -r '.[] |
         "| `\(.option)` | \(if .default == "" then "" else "`\(.default)`" end) | \(.bounds | gsub("\\|"; ", ")) | \(.help) |"' >rows
     # shellcheck disable=SC2016 # the row begins with a name in backticks
-    diff rows <(grep '^| `[a-z-]*` | ' "$BATS_TEST_DIRNAME/../../docs/configuration.md")
+    diff rows <(grep '^| `[a-z-]*` | ' "$BATS_TEST_DIRNAME/../../docs/operators/configuration.md")
 }
 
 @test "the Helm chart sets or accepts each option that applies to a pod" {

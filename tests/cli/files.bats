@@ -73,9 +73,9 @@ follow_the_advice() {
     says 'gzip -dc | vxc txn -'
 }
 
-# As `etcdctl get --prefix "" -w json` and `consul kv export` write them; docs/cli.md has the commands.
-@test "exports of etcd and Consul come in as docs/cli.md says" {
-    local docs=$BATS_TEST_DIRNAME/../../docs/cli.md
+# As `etcdctl get --prefix "" -w json` and `consul kv export` write them; docs/reference/cli.md has the commands.
+@test "exports of etcd and Consul come in as docs/reference/cli.md says" {
+    local docs=$BATS_TEST_DIRNAME/../../docs/reference/cli.md
     cat >etcd.json <<'JSON'
 {"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":7,"raft_term":2},"kvs":[{"key":"L2FwcC91cmw=","create_revision":2,"mod_revision":5,"version":2,"value":"aHR0cDovL3g="},{"key":"/w==","create_revision":3,"mod_revision":3,"version":1,"value":"AA=="},{"key":"ZW1wdHk=","create_revision":6,"mod_revision":6,"version":1}],"count":3}
 JSON

@@ -27,7 +27,7 @@ def sources(*directories):
 def files():
     paths = [path for text in sources("src/node", "src/cluster", "storage")
              for pattern in FILE_PATTERNS for path in re.findall(pattern, text)]
-    manual = (ROOT / "docs/operations.md").read_text()
+    manual = (ROOT / "docs/operators/operations.md").read_text()
     table = re.search(r"(?s)## Data directory\n\n(.*?)\n\n", manual)[1]
     for first_column in re.findall(r"(?m)^\|([^|]+)\|", table):
         paths += [re.sub("[A-Z]", "17", path) for path in re.findall(r"`(.+?)`", first_column)]

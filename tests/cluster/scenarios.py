@@ -281,8 +281,8 @@ def serves_client_of(t, programs):
 
 
 def live_bytes(path):
-    """Of a log segment, only the header and its own units (docs/format.md). A recycled segment has old contents
-    after them, which release 0.1.0 erases when it opens the log."""
+    """Of a log segment, only the header and its own units (docs/reference/format.md). A recycled segment has
+    old contents after them, which release 0.1.0 erases when it opens the log."""
     content = path.read_bytes()
     if path.suffix != ".log":
         return content
@@ -293,7 +293,7 @@ def live_bytes(path):
 
 
 def file_digests(node):
-    """Leaves out the files that every start rewrites (docs/format.md, Identity)."""
+    """Leaves out the files that every start rewrites (docs/reference/format.md, Identity)."""
     data = Path(node.disk.path, "data")
     return {str(path.relative_to(data)): hashlib.sha256(live_bytes(path)).hexdigest()
             for path in data.rglob("*") if path.is_file() and path.name not in ("node", "clean", "lock", "lock.mdb")}

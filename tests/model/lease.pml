@@ -1,4 +1,4 @@
-/* The lease and grace rules of docs/leases.md, for one client that holds a lock.
+/* The lease and grace rules of docs/reference/leases.md, for one client that holds a lock.
  *
  * Time is discrete, and the clocks do not drift: the simulator covers that. By default, any step
  * can be delayed indefinitely, which includes pauses and partitions; connections are reset or time

@@ -1,4 +1,4 @@
-/* The retry rules of docs/leases.md, for one acquire and up to three attempts.
+/* The retry rules of docs/reference/leases.md, for one acquire and up to three attempts.
  *
  * The client can abandon an attempt at any time and send another on a new connection. The server
  * can refuse any attempt for lack of space, and a proposed one commits or is truncated at any later

@@ -2,7 +2,7 @@
  * files are what would be made:
  *
  *     generate write ROOT    writes tests/vectors/v1.txt, tests/vectors/v1-edges.txt, the marked
- *                            sections of docs/protocol.md and Kind.java, and the seed corpora of
+ *                            sections of docs/reference/protocol.md and Kind.java, and the seed corpora of
  *                            tests/fuzz/corpus
  *     generate check ROOT    compares (all but the corpora); 1 when a file is not current
  */
@@ -74,7 +74,7 @@ static void print_vectors(FILE *out)
     size_t count;
     const struct vector *all = vectors(&count);
 
-    fputs("# Golden vectors of protocol version 1; the format is in docs/protocol.md.\n"
+    fputs("# Golden vectors of protocol version 1; the format is in docs/reference/protocol.md.\n"
           "# name | kind | flags | request_id | sequence floor | fields | frame\n",
           out);
     for (size_t i = 0; i < count; i++) {
@@ -104,10 +104,10 @@ static void print_edges(FILE *out)
     size_t count;
     const struct edge *all = edges(&count);
 
-    fputs(
-        "# Frames at and over the edge of protocol version 1; the format is in docs/protocol.md.\n"
-        "# name | result | fields | frame\n",
-        out);
+    fputs("# Frames at and over the edge of protocol version 1; the format is in "
+          "docs/reference/protocol.md.\n"
+          "# name | result | fields | frame\n",
+          out);
     for (size_t i = 0; i < count; i++) {
         const struct edge *e = &all[i];
         vxc_buffer_clear(&frame);
@@ -419,7 +419,7 @@ static struct file_text made_document(const char *root, const char *name, const 
 
 int main(int argc, char **argv)
 {
-    static const char manual[] = "docs/protocol.md";
+    static const char manual[] = "docs/reference/protocol.md";
     static const char java[] = "src/vertx/vxc-client/src/main/java/io/bop/vxc/wire/Kind.java";
     bool check = argc == 3 && strcmp(argv[1], "check") == 0;
     bool current = true;

@@ -53,16 +53,16 @@ require_supported_platform() {
     Linux) ;;
     MINGW* | MSYS* | CYGWIN* | Windows*)
         die 2 "the server needs Linux: run this command in WSL 2, or use the container image" \
-            "(docs/containers.md). The Java client works on Windows (docs/java.md)."
+            "(docs/operators/containers.md). The Java client works on Windows (docs/developers/java.md)."
         ;;
     *)
         die 2 "the server needs Linux: run this command in a Linux virtual machine, or use the container image" \
-            "(docs/containers.md). The Java client works on any system with a JVM (docs/java.md)."
+            "(docs/operators/containers.md). The Java client works on any system with a JVM (docs/developers/java.md)."
         ;;
     esac
     if [ "$(distribution_family)" = alpine ] || ldd --version 2>&1 | grep -q musl; then
         die 2 "the source does not compile with musl: use the static programs, which" \
-            "'tools/package static' builds on Debian (docs/install.md)"
+            "'tools/package static' builds on Debian (docs/operators/install.md)"
     fi
 }
 

@@ -119,5 +119,5 @@ demonstrate_vertx() {
     fi
     stop_demo
     step "stopped; the demo's data is deleted"
-    say "next: add io.bop:vxc-vertx5-embedded or io.bop:vxc-vertx4-embedded to your project (docs/vertx.md)"
+    say "next: add io.bop:vxc-vertx5-embedded or io.bop:vxc-vertx4-embedded to your project (docs/developers/vertx.md)"
 }

@@ -117,7 +117,7 @@ static const char *connection_advice(const struct vxc_cli *cli, int code,
         return NULL;
     }
     if (code != VXC_ECLOSED && code != VXC_ETIMEOUT) { /* a node responded */
-        return "start the members that are down, or see docs/recovery.md, No primary";
+        return "start the members that are down, or see docs/operators/recovery.md, No primary";
     }
     if (vxc_installed_is_asked()) {
         return "the local node is not responding; start it: service vertx-cluster start";

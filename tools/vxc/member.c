@@ -125,10 +125,11 @@ void vxc_member_warn_about_site(const struct vxc_members *members, const char *s
     vxc_topology_of_members(members, &topology);
     const struct vxc_site *own = vxc_topology_find(&topology, site);
     if (site[0] != '\0' && topology.voting_sites == 1 && (own == NULL || own->voters == 0)) {
-        vxc_cli_warn("site %s is not the active site: with a voter there, writes may wait for the "
-                     "link between the sites\n  this suits only nearby sites (see docs/sites.md, "
-                     "Topologies); to move all voters, run: vxc site switchover SITE",
-                     site);
+        vxc_cli_warn(
+            "site %s is not the active site: with a voter there, writes may wait for the "
+            "link between the sites\n  this suits only nearby sites (see docs/operators/sites.md, "
+            "Topologies); to move all voters, run: vxc site switchover SITE",
+            site);
     }
 }
 

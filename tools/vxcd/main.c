@@ -24,7 +24,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-/* The statuses that operators and scripts go by (docs/events.md). */
+/* The statuses that operators and scripts go by (docs/reference/events.md). */
 enum { EXIT_CONFIGURATION = 2, EXIT_REFUSED = 5, EXIT_DAMAGE = 6 };
 
 static int exit_status(int code)

@@ -201,7 +201,7 @@ static enum vxc_formation_step join(struct vxc_formation *f,
     }
     return wait_for(f,
                     "cluster %s (node %" PRIu64 " at %.100s) has no primary: start its other "
-                    "members, or see docs/recovery.md, Quorum loss",
+                    "members, or see docs/operators/recovery.md, Quorum loss",
                     id, r->node_id, member->address);
 }
 
@@ -526,10 +526,11 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
         if (other == NULL || f->pinned_id != NULL) {
             return join(f, member, has_asked);
         }
-        return wait_for(f,
-                        "the nodes at %.100s and %.100s belong to different clusters: stop the "
-                        "wrong one (docs/recovery.md, Split brain), or choose with --cluster-id",
-                        member->address, other->address);
+        return wait_for(
+            f,
+            "the nodes at %.100s and %.100s belong to different clusters: stop the "
+            "wrong one (docs/operators/recovery.md, Split brain), or choose with --cluster-id",
+            member->address, other->address);
     }
     if (f->pinned_id != NULL) {
         vxc_cluster_id_text(f->pinned_id, id);

@@ -82,7 +82,7 @@ void vxc_founders_cluster_id(const struct vxc_founders *founders, uint8_t id[VXC
 int vxc_founders_encode(const struct vxc_founders *founders, struct vxc_buffer *out);
 int vxc_founders_decode(struct vxc_slice bytes, struct vxc_founders *founders);
 
-/* The record as a file (docs/format.md). VXC_ENOMEM; VXC_ECORRUPT, VXC_EVERSION. */
+/* The record as a file (docs/reference/format.md). VXC_ENOMEM; VXC_ECORRUPT, VXC_EVERSION. */
 int vxc_formation_record_encode(const struct vxc_formation_record *record, struct vxc_buffer *out);
 int vxc_formation_record_decode(struct vxc_slice bytes, struct vxc_formation_record *record);
 

@@ -1,5 +1,5 @@
 /* DIR/clock: the replica's time record (consensus/stamp.h), from which a restart learns how long
- * the node was stopped. docs/format.md has the layout.
+ * the node was stopped. docs/reference/format.md has the layout.
  *
  * The file is overwritten in place and never flushed: the page cache outlives the process. No
  * failure is reported, because without a record TTLs only expire later. Periodic writes run on a

@@ -14,7 +14,7 @@
  *   DIR/clock      the time record (clock_file.h)
  *   DIR/clean      written by a clean stop, removed at start: tells people how the last run ended
  *   DIR/spare      reserves the space of endpoint and clean while neither exists
- *   DIR/log/ DIR/vote/ DIR/state/   see docs/format.md
+ *   DIR/log/ DIR/vote/ DIR/state/   see docs/reference/format.md
  */
 #ifndef VXC_NODE_DATA_IDENTITY_H
 #define VXC_NODE_DATA_IDENTITY_H

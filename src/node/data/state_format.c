@@ -20,7 +20,7 @@ int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
         return vxc_error_set(err, VXC_EINVAL,
                              "state-format is %u, but %.200s already has state format %u, and a "
                              "migration cannot be undone: remove the option, or restore a snapshot "
-                             "from before the migration (docs/upgrade.md)",
+                             "from before the migration (docs/operators/upgrade.md)",
                              held, n->identity.path, n->logged_format);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_HELD, "held=%u latest=%d", held,

@@ -4,7 +4,7 @@
  *                                                            the web UI, /readyz and /startupz
  *
  * The consumers only render findings. Nothing here does I/O, allocates or reads a clock. The table
- * is in rules_*.c, and docs/monitoring.md lists it. */
+ * is in rules_*.c, and docs/operators/monitoring.md lists it. */
 #ifndef VXC_NODE_DIAGNOSIS_DIAGNOSIS_H
 #define VXC_NODE_DIAGNOSIS_DIAGNOSIS_H
 
@@ -43,7 +43,7 @@ enum {
 };
 
 /* Shared with the check of vxc's own certificates. */
-#define VXC_ADVICE_ROTATE_CA "follow docs/security.md, Rotate the CA, starting with"
+#define VXC_ADVICE_ROTATE_CA "follow docs/operators/security.md, Rotate the CA, starting with"
 #define VXC_ADVICE_RENEW                                                                           \
     "renew it on the host that has ca.key, and deploy the new files; no restart is needed"
 

@@ -156,7 +156,8 @@ static bool no_primary(const struct vxc_subject *s, struct vxc_finding *f)
                    "reachable, and a quorum needs %zu)",
                    t->voters - s->cluster->lost_voters, t->voters, t->voters / 2 + 1);
     }
-    f->advice = "unless a leader election completes, see docs/recovery.md, No primary, and run";
+    f->advice =
+        "unless a leader election completes, see docs/operators/recovery.md, No primary, and run";
     return !s->cluster->has_primary &&
            SET(f->cause, "the cluster has no primary: writes are rejected");
 }
@@ -311,14 +312,16 @@ static bool expect_differs(const struct vxc_subject *s, struct vxc_finding *f)
     return any_pair(s, f, have_different_expect);
 }
 
-#define ADVICE_SPLIT "stop the nodes of the wrong cluster (see docs/recovery.md, Split brain); run"
-#define ADVICE_NTP   "check NTP synchronization on both hosts"
+#define ADVICE_SPLIT                                                                               \
+    "stop the nodes of the wrong cluster (see docs/operators/recovery.md, Split brain); run"
+#define ADVICE_NTP "check NTP synchronization on both hosts"
 
 const struct vxc_rule vxc_cluster_rules[] = {
     {"split_brain", "one_cluster", "one_cluster", VXC_CRITICAL, VXC_PER_CLUSTER, VXC_RULE_SPLIT,
      split_brain, "split brain", ADVICE_SPLIT, "vxc status"},
     {"no_primary", "primary", "primary", VXC_CRITICAL, VXC_PER_CLUSTER, 0, no_primary, "no primary",
-     "restart the unreachable voters; if they are lost, see docs/recovery.md, Quorum loss",
+     "restart the unreachable voters; if they are lost, see docs/operators/recovery.md, Quorum "
+     "loss",
      "vxc status"},
     {"member_lost", "members", "members", VXC_WARNING, VXC_PER_MEMBER, 0, member_lost,
      "unreachable", "restart it with the same options, or replace it if it is permanently lost",
@@ -342,7 +345,8 @@ const struct vxc_rule vxc_cluster_rules[] = {
     {"expect_differs", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, expect_differs,
      "the voters disagree on --expect", "restart the others with the new value", "vxc member list"},
     {"states_differ", "states", "states", VXC_CRITICAL, VXC_PER_CLUSTER, 0, states_differ,
-     "the states differ", "compare the digests again, then see docs/recovery.md, Corruption",
+     "the states differ",
+     "compare the digests again, then see docs/operators/recovery.md, Corruption",
      "vxc status --checkpoint"},
     {"versions_differ", "versions", "versions", VXC_WARNING, VXC_PER_CLUSTER, 0, versions_differ,
      "the releases differ", "list the versions and finish the upgrade", "vxc status"},

@@ -136,7 +136,7 @@ const struct vxc_rule vxc_site_rules[] = {
     {"epoch_behind", "sites", "sites", VXC_WARNING, VXC_PER_NODE, 0, epoch_behind,
      "in an old epoch", "check its connection to the primary", "vxc member list"},
     {"sites_diverged", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, VXC_RULE_SPLIT, sites_diverged,
-     "diverged", "stop one of the sites (see docs/recovery.md, Split brain), then check",
+     "diverged", "stop one of the sites (see docs/operators/recovery.md, Split brain), then check",
      "vxc site status"},
     {"failover_incomplete", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, 0, failover_incomplete,
      "incomplete failover", "repeat the failover", ""},

@@ -1,4 +1,4 @@
-/* The status of a node in Prometheus' text format. docs/monitoring.md has them all, and what to do
+/* The status of a node in Prometheus' text format. docs/operators/monitoring.md has them all, and what to do
  * about them; tests/integration/node/admin.sh compares. */
 #ifndef VXC_NODE_MONITOR_METRICS_H
 #define VXC_NODE_MONITOR_METRICS_H

@@ -11,7 +11,7 @@
 
   <artifactId>vxc-example-quarkus</artifactId>
   <name>vertx-cluster Quarkus example</name>
-  <description>A clustered Quarkus application; see docs/vertx.md.</description>
+  <description>A clustered Quarkus application; see docs/developers/vertx.md.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -11,7 +11,7 @@
 
   <artifactId>vxc-example</artifactId>
   <name>vertx-cluster Vert.x example</name>
-  <description>A clustered Vert.x application in one jar; see docs/vertx.md.</description>
+  <description>A clustered Vert.x application in one jar; see docs/developers/vertx.md.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

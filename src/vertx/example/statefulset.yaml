@@ -1,4 +1,4 @@
-# Three instances of the example application that form an embedded cluster. docs/kubernetes.md has the commands that
+# Three instances of the example application that form an embedded cluster. docs/operators/kubernetes.md has the commands that
 # build the image and create the Secrets.
 apiVersion: v1
 kind: Service

@@ -11,7 +11,7 @@
 
   <artifactId>vxc-junit5-vertx5</artifactId>
   <name>vertx-cluster JUnit 5 extension, tests with Vert.x 5</name>
-  <description>The examples of docs/testing.md and the tests of vxc-junit5, with the dependencies of a Vert.x 5
+  <description>The examples of docs/developers/testing.md and the tests of vxc-junit5, with the dependencies of a Vert.x 5
     application. Not published.</description>
 
   <properties>

@@ -18,7 +18,7 @@
       <arg value="env"/>
     </exec>
     <fail unless="zig.env" message="Cannot run ${zig}, which compiles the portable node. Put zig in PATH, set ZIG to
-its path, or omit the embedded artifacts with -DskipEmbedded. See docs/portable.md."/>
+its path, or omit the embedded artifacts with -DskipEmbedded. See docs/developers/portable.md."/>
     <loadresource property="zig.libc" encoding="UTF-8">
       <string value="${zig.env}" encoding="UTF-8"/>
       <filterchain>
@@ -177,7 +177,7 @@ DEBIAN-MIRROR/pool/main/@{debian}."/>
         <excludesfile name="${root}/src/portable/omitted.txt"/>
       </fileset>
     </cc>
-    <fail message="zig cannot compile the portable node; docs/portable.md names the tested releases.&#10;${diagnostics}">
+    <fail message="zig cannot compile the portable node; docs/developers/portable.md names the tested releases.&#10;${diagnostics}">
       <condition><isfailure code="${status}"/></condition>
     </fail>
   </target>

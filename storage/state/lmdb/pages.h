@@ -5,7 +5,7 @@
  * key order, entry counts, and that every page is used at most once or free, never both. Rows are
  * handed out in LMDB's order. The file is read through a private mapping: do it in a child
  * (verify.c), for a disk that fails answers with a signal. The format is that of liblmdb 0.9 on a
- * 64-bit little-endian machine; docs/format.md says where its fields are.
+ * 64-bit little-endian machine; docs/reference/format.md says where its fields are.
  */
 #ifndef VXC_STORAGE_STATE_LMDB_PAGES_H
 #define VXC_STORAGE_STATE_LMDB_PAGES_H

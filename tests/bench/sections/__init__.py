@@ -5,7 +5,7 @@ A section is a module with
     measure(ctx)      returns the raw results, which are saved in build/bench
     targets(raw)      returns the figures that have an internal target (see figures.at_least)
     render(raw)       returns the section's text for the report
-A section that appears in docs/performance.md also has
+A section that appears in docs/reference/performance.md also has
     summary(raw)      returns the figures for published.json, as row name -> column name -> value
     PEERS             the peers that the summary needs, if any
 """

@@ -78,7 +78,7 @@ GROUPS = [
         ("increment, 16 in flight", "per s", ("counter 16", RATE), 0, True),
     ]),
 ]
-# The rows that docs/performance.md shows, and the jars whose versions it names.
+# The rows that docs/reference/performance.md shows, and the jars whose versions it names.
 PUBLISHED = [("formed", "all_s"), ("formed", "idle_resident_mb"), ("register", RATE), ("killed", "requests_s"),
              ("put 1", "p50_us"), ("put 1", "p99_us"), ("put 64", RATE), ("get 1", "p50_us"), ("get 64", RATE),
              ("lock 1", RATE), ("lock 16", RATE), ("lock contended", RATE), ("counter 1", RATE), ("counter 16", RATE)]

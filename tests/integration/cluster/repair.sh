@@ -11,7 +11,7 @@
 . "$(dirname "$0")/../../cluster/patient.sh"
 
 # rot ID VALUE: another checksum for all rows of that value, also in pages that no longer count. It stands
-# 17 bytes before the value of a map's entry, with flags and version in between (docs/format.md).
+# 17 bytes before the value of a map's entry, with flags and version in between (docs/reference/format.md).
 rot() {
     python3 - "$work/$1/state/data.mdb" "$2" <<'PY'
 import sys

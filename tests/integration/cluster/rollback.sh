@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The rollback of docs/upgrade.md, for each release in tests/lib/releases.txt: three members are upgraded with
+# The rollback of docs/operators/upgrade.md, for each release in tests/lib/releases.txt: three members are upgraded with
 # --state-format, used, and rolled back. Nothing is lost, and the release reads all that this build has written.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"

@@ -181,7 +181,7 @@ def fill_segments(talk):
 
 
 def judge_end(failure, status, text, started):
-    """Whoever ends by itself says why, with a status that docs/events.md knows."""
+    """Whoever ends by itself says why, with a status that docs/reference/events.md knows."""
     where = failure.where()
     assert where, "ended without a failure, status %s: %s" % (status, text)
     assert status in ((70,) if started else (1, 5, 70)), "status %s after %s: %s" % (status, where, text)

@@ -261,7 +261,8 @@ def run_page(name: str, repository: Path, work: Path) -> list[str]:
 
 def main() -> None:
     repository, work = Path(sys.argv[1]), Path(sys.argv[2])
-    names = sys.argv[3:] or ["README.md", *sorted(f"docs/{page.name}" for page in (repository / "docs").glob("*.md"))]
+    pages = sorted(str(page.relative_to(repository)) for page in repository.glob("docs/**/*.md"))
+    names = sys.argv[3:] or ["README.md", *pages]
     failed = False
     for name in names:
         began = time.monotonic()

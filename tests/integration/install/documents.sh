@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every shell block of README.md and docs/*.md does what the page says; see documents.py.
+# Every shell block of README.md and docs/ does what the page says; see documents.py.
 if [ "${DOCUMENTS_INSIDE:-}" != yes ]; then
     DOCUMENTS_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The catalogue that `vxc explain` has, docs/events.md, vxc/error.h and the enum of Java say the same.
+# The catalogue that `vxc explain` has, docs/reference/events.md, vxc/error.h and the enum of Java say the same.
 # `events.sh write` regenerates the tables of the page.
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 export PATH=${VXC_BIN:-$root/build/release}:$PATH
@@ -19,7 +19,7 @@ def check(truth, what):
     print("ok" if truth else "not ok", what)
 
 
-def linked(text):  # 'docs/recovery.md, "No primary"' → a link
+def linked(text):  # 'docs/operators/recovery.md, "No primary"' → a link
     def link(match):
         page, heading = match.groups()
         return f"[{heading}]({page}#{heading.lower().replace(' ', '-')})"
@@ -47,16 +47,16 @@ tables = {
                       ((f"`{r['name']}`", str(r["number"]), linked(r["means"]), linked(r["remedy"]))
                        for r in of["exit"])),
 }
-page = root / "docs/events.md"
+page = root / "docs/reference/events.md"
 text = page.read_text()
 for name, lines in tables.items():
     mark = rf"(?s)(<!-- begin {name} -->\n).*?(<!-- end {name} -->)"
-    check(re.search(mark, text), f"docs/events.md has a place for {name}")
+    check(re.search(mark, text), f"docs/reference/events.md has a place for {name}")
     made = "\n".join(lines) + "\n"
     text = re.sub(mark, lambda match: match[1] + made + match[2], text)
 if writes:
     page.write_text(text)
-check(page.read_text() == text, "docs/events.md is current (else: tests/integration/install/events.sh write)")
+check(page.read_text() == text, "docs/reference/events.md is current (else: tests/integration/install/events.sh write)")
 
 numbers = {row["name"]: row["number"] for row in of["error"]}
 header = (root / "include/vxc/error.h").read_text()

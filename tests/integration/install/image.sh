@@ -1,5 +1,5 @@
 #!/bin/bash
-# image.sh [full]: the container image and the Compose file: what is built, and the commands of docs/containers.md.
+# image.sh [full]: the container image and the Compose file: what is built, and the commands of docs/operators/containers.md.
 # With "full", the image has both architectures, and otherwise only this machine's.
 if [ "${IMAGE_INSIDE:-}" != yes ]; then
     IMAGE_INSIDE=yes exec unshare --net --mount "$0" "$@"
@@ -104,7 +104,7 @@ check 'failed builds keep the previous image' diff -r reference "$copy/out"
 umount "$copy/full" && rm -r "$copy"
 
 equal 'the manual and the Compose file name this version' "$image_version" \
-    "$(cd "$repository" && grep -ohP '(vertx-cluster[:-]|oci:)\K\d+\.\d+\.\d+' docs/containers.md \
+    "$(cd "$repository" && grep -ohP '(vertx-cluster[:-]|oci:)\K\d+\.\d+\.\d+' docs/operators/containers.md \
         tools/packaging/compose/compose.yaml | sort -u)"
 
 # ---- a single node ----

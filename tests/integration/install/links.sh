@@ -44,7 +44,7 @@ print("\n".join(["not ok all quotes are true", *wrong]) if wrong else "ok all qu
 
 TERMS = ("authentication", "authorization", "leader election", "split brain", "rolling upgrade", "downgrade",
          "disaster recovery", "disk full", "corruption", "fsync", "out of memory", "TTL", "linearizable")
-titles = [head.lower() for page in root.glob("docs/*.md") for head in headings(page)]
+titles = [head.lower() for page in root.glob("docs/**/*.md") for head in headings(page)]
 absent = [term for term in TERMS if not any(term.lower() in head for head in titles)]
 print("\n".join(["not ok common search terms have a section", *absent]) if absent
       else "ok common search terms have a section")
@@ -53,7 +53,7 @@ stale = []
 for source in (path for folder in ("include", "src", "storage", "tools") for path in (root / folder).glob("**/*")
                if path.suffix in (".c", ".h", ".def", ".yml", ".js")):
     joined = re.sub(r'"\s*\n\s*"|(?<= )\s*\* ', "", re.sub(r"\n(?=\s*\* )", " ", source.read_text())).replace("\\", "")
-    for page, head in re.findall(r'(docs/\w+\.md), "([A-Z][^"\n]*)"', joined):
+    for page, head in re.findall(r'(docs/[\w/-]+\.md), "([A-Z][^"\n]*)"', joined):
         if slug(head) not in anchors(root / page):
             stale.append(f"{source.relative_to(root)}: {page}: {head}")
 print("\n".join(["not ok sections named in the source exist", *stale]) if stale

@@ -166,7 +166,7 @@ is_new() { # PID: another process is ready in its place
     systemctl status vertx-cluster
     return 1
 }
-cd / # as it stands in docs/install.md: nothing is asked, and the node is there when apt ends
+cd / # as it stands in docs/operators/install.md: nothing is asked, and the node is there when apt ends
 check 'installed under systemd' sh -c 'apt-get install ./packages/*.deb && vxc status'
 check 'the service is ready' systemctl is-active vertx-cluster
 check 'and will be after a boot' systemctl is-enabled vertx-cluster

@@ -1,4 +1,4 @@
-"""Runs every procedure of docs/security.md on real nodes and checks its outcome; run by security.sh.
+"""Runs every procedure of docs/operators/security.md on real nodes and checks its outcome; run by security.sh.
 
 security.py REPOSITORY WORK
 
@@ -23,7 +23,7 @@ from pathlib import Path
 
 from documents import Shell, blocks_of, matches, run_block
 
-PAGE = "docs/security.md"
+PAGE = "docs/operators/security.md"
 HANG_S = 60
 REPOSITORY, WORK = Path(sys.argv[1]), Path(sys.argv[2])
 ENDPOINTS = "10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400"

@@ -1,3 +1,3 @@
 #!/bin/bash
-# Runs every procedure of docs/security.md in the network of documents.sh; see security.py.
+# Runs every procedure of docs/operators/security.md in the network of documents.sh; see security.py.
 DOCUMENTS_PROGRAM=security.py exec "$(dirname "$0")/documents.sh" "$@"

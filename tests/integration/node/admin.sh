@@ -1,6 +1,6 @@
 #!/bin/bash
 # The HTTP side of a node: what it tells monitoring systems, that it tells of a loop that stands still, and that nothing
-# which arrives there holds up the node or the next one who asks. And docs/monitoring.md has each metric and alert.
+# which arrives there holds up the node or the next one who asks. And docs/operators/monitoring.md has each metric and alert.
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

@@ -336,8 +336,8 @@ def check_table():
 
 
 def check_manual():
-    rows = re.findall(r"(?m)^\| `(\w+)` \| `(\w+)` \| (\w+\*?) \|", (ROOT / "docs/monitoring.md").read_text())
-    expect("docs/monitoring.md",
+    rows = re.findall(r"(?m)^\| `(\w+)` \| `(\w+)` \| (\w+\*?) \|", (ROOT / "docs/operators/monitoring.md").read_text())
+    expect("docs/operators/monitoring.md",
            set(rows) ^ {(n, r["check"], r["level"] + "*" * r["on_primary"]) for n, r in RULES.items()}, set())
 
 

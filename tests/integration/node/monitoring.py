@@ -1,14 +1,14 @@
-"""The alert rules and the dashboard match the runbook in docs/recovery.md and the metrics in docs/monitoring.md, which
-a unit test compares with the node. Run by monitoring.sh: monitoring.py REPOSITORY FOLDER. Writes the expressions of the
-dashboard to FOLDER as rules."""
+"""The alert rules and the dashboard match the runbook in docs/operators/recovery.md and the metrics in
+docs/operators/monitoring.md, which a unit test compares with the node. Run by monitoring.sh: monitoring.py REPOSITORY
+FOLDER. Writes the expressions of the dashboard to FOLDER as rules."""
 import json
 import pathlib
 import re
 import sys
 
 root, work = map(pathlib.Path, sys.argv[1:])
-page = (root / "docs/monitoring.md").read_text()
-recovery = (root / "docs/recovery.md").read_text()
+page = (root / "docs/operators/monitoring.md").read_text()
+recovery = (root / "docs/operators/recovery.md").read_text()
 runbook = recovery.partition("\n## Alert runbook\n")[2]
 rules = (root / "tools/packaging/monitoring/alerts.yml").read_text()
 tests = (root / "tests/integration/node/alerts_test.yml").read_text()

@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/operations.md, recovery.md and backup.md, word by word: their commands are looked up in the pages and run as they
+# docs/operators/operations.md, recovery.md and backup.md, word by word: their commands are looked up in the pages and run as they
 # stand there, for machines with the pages' addresses in a network of their own.
 # shellcheck disable=SC2016 # most words here are read by eval
 if [ "${OPERATIONS_INSIDE:-}" != yes ]; then
@@ -8,7 +8,7 @@ fi
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 
-pages=("$repository"/docs/{operations,recovery,backup}.md)
+pages=("$repository"/docs/operators/{operations,recovery,backup}.md)
 ip link set lo up || give_up 'a network of its own' 'this test needs root and ip'
 for id in 1 2 3 4 5 9; do
     ip address add "10.0.0.$id/32" dev lo

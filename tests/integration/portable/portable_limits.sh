@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The limits of the portable node (docs/portable.md), at their documented values.
+# The limits of the portable node (docs/developers/portable.md), at their documented values.
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 use_hang_timeout

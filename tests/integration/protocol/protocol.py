@@ -408,7 +408,7 @@ def a_closed_connection_ends_the_session_after_its_grace():
         c.close()
         c = node.connect()
         reply = c.ask("session_resume", close_grace_ms=300, **sessions["returns"])
-        if time.monotonic() - closed >= 0.27:  # the nine tenths that docs/protocol.md guarantees
+        if time.monotonic() - closed >= 0.27:  # the nine tenths that docs/reference/protocol.md guarantees
             return None
         assert reply.get("resumed"), reply
         return c

@@ -1,4 +1,4 @@
-"""A client written from docs/protocol.md alone, and what the page says; run by protocol_newcomer.sh."""
+"""A client written from docs/reference/protocol.md alone, and what the page says; run by protocol_newcomer.sh."""
 import socket
 import struct
 import sys

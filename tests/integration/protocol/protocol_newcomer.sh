@@ -1,5 +1,5 @@
 #!/bin/bash
-# What a newcomer reads in docs/protocol.md is so: a small client that was written from that page alone.
+# What a newcomer reads in docs/reference/protocol.md is so: a small client that was written from that page alone.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 node_start "$work/data"

@@ -12,7 +12,7 @@ enum {
     USER_NODE = 6,
     GENERIC_CLIENT = 1, /* in certificates */
     TOKENS_MAX = 4,
-    /* of user_set (docs/protocol.md) */
+    /* of user_set (docs/reference/protocol.md) */
     KEEP_GRANTS = 4,
     KEEP_TOKENS = 8,
     KEEP_CERTIFICATES = 16,

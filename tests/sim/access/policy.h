@@ -1,6 +1,6 @@
 /* The model of access control: what a credential permits at each log index.
  *
- * It follows docs/security.md and shares no code with src/gateway. Its world is small: a few
+ * It follows docs/operators/security.md and shares no code with src/gateway. Its world is small: a few
  * namespaces, object names, users and certificates, chosen so that they overlap.
  *
  * A question is about a window of the log: the state after entry `first`, and every state that a

@@ -182,7 +182,7 @@ static void a_read_comes_behind_what_it_shows_and_before_what_it_does_not(void *
     client_close(&node);
 }
 
-/* As docs/protocol.md warns: whoever keeps lists must not keep this reply's. */
+/* As docs/reference/protocol.md warns: whoever keeps lists must not keep this reply's. */
 static void a_read_that_waits_for_its_round_comes_behind_newer_lists(void **state)
 {
     struct world *w = *state;

@@ -1,4 +1,4 @@
-/* The primary's side of the lease protocol (docs/leases.md). */
+/* The primary's side of the lease protocol (docs/reference/leases.md). */
 #include "gateway_fixture.h"
 
 #include <setjmp.h>

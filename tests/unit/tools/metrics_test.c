@@ -1,4 +1,4 @@
-/* The metrics of a node that has everything stand in docs/monitoring.md, word by word, and no
+/* The metrics of a node that has everything stand in docs/operators/monitoring.md, word by word, and no
  * others do. */
 #include "base/site.h"
 #include "node/monitor/metrics.h"

@@ -1,4 +1,4 @@
-# A three-node cluster with TLS and authentication. See docs/containers.md.
+# A three-node cluster with TLS and authentication. See docs/operators/containers.md.
 #
 #   docker compose run --rm vxc cert init /etc/vertx-cluster/certs    # once
 #   docker compose up --wait

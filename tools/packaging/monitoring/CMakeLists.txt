@@ -1,3 +1,3 @@
-# Alert rules for Prometheus and a dashboard for Grafana, as docs/monitoring.md describes them.
+# Alert rules for Prometheus and a dashboard for Grafana, as docs/operators/monitoring.md describes them.
 include(GNUInstallDirs)
 install(FILES alerts.yml grafana.json DESTINATION ${CMAKE_INSTALL_DATADIR}/vertx-cluster/monitoring)

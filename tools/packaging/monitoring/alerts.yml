@@ -1,4 +1,4 @@
-# Prometheus alert rules for vertx-cluster. The runbook is in docs/recovery.md, "Alert runbook".
+# Prometheus alert rules for vertx-cluster. The runbook is in docs/operators/recovery.md, "Alert runbook".
 #
 # The rules assume that the scrape job is named vertx-cluster; edit them if yours has another name.
 # A test compares the thresholds with those of vxc check, in src/node/diagnosis/thresholds.h.
@@ -28,14 +28,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The nodes belong to {{ $value }} different clusters, so clients see different data and locks.
-          description: 'Run vxc status with all endpoints and stop the nodes of the wrong cluster. See docs/recovery.md, Split brain.'
+          description: 'Run vxc status with all endpoints and stop the nodes of the wrong cluster. See docs/operators/recovery.md, Split brain.'
       - alert: VertxClusterConflict
         expr: vxc_cluster_conflicts > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: A peer of {{ $labels.instance }} belongs to another cluster or has a different --initial-cluster.
-          description: 'vxc status prints the reason. See docs/recovery.md, Split brain.'
+          description: 'vxc status prints the reason. See docs/operators/recovery.md, Split brain.'
       - alert: VertxClusterNodeDown
         expr: up{job="vertx-cluster"} == 0
         for: 2m
@@ -99,14 +99,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A site failover has started on {{ $labels.instance }} but not completed.
-          description: 'The node no longer follows the old active site. Repeat vxc site failover. See docs/sites.md, Failover.'
+          description: 'The node no longer follows the old active site. Repeat vxc site failover. See docs/operators/sites.md, Failover.'
       - alert: VertxClusterEpochsDiffer
         expr: max by (job) (vxc_epoch) > min by (job) (vxc_epoch)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: Some nodes have not learned of the failover to epoch {{ $value }}.
-          description: 'The old active site may still accept writes, which will be lost. Stop its nodes. See docs/sites.md, Failover.'
+          description: 'The old active site may still accept writes, which will be lost. Stop its nodes. See docs/operators/sites.md, Failover.'
       # Voters in three sites are a supported topology. With two, the loss of one site can stop the cluster.
       - alert: VertxClusterSwitchoverIncomplete
         expr: max by (job) (count by (job, instance) (vxc_site_voters > 0)) == 2
@@ -187,7 +187,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} detected corrupt data in the last 24 hours.'
-          description: 'Check its disk and memory, even if it has repaired itself. See docs/recovery.md, Corruption.'
+          description: 'Check its disk and memory, even if it has repaired itself. See docs/operators/recovery.md, Corruption.'
       - alert: VertxClusterStatePinned
         expr: vxc_state_pinned_bytes > 16777216
         for: 15m
@@ -229,4 +229,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The members have been running {{ $value }} different versions for a day.
-          description: 'Finish the rolling upgrade. See docs/upgrade.md.'
+          description: 'Finish the rolling upgrade. See docs/operators/upgrade.md.'

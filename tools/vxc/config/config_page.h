@@ -1,5 +1,5 @@
 /* vxc config default: the table of options as a file to begin with, or as JSON for whoever makes a
- * page of it (docs/configuration.md is compared with it by tests/cli/config.bats). */
+ * page of it (docs/operators/configuration.md is compared with it by tests/cli/config.bats). */
 #ifndef VXC_TOOLS_CONFIG_CONFIG_PAGE_H
 #define VXC_TOOLS_CONFIG_CONFIG_PAGE_H
 

@@ -1,4 +1,4 @@
-/* The context that a command runs in: a cluster by its name (docs/cli.md).
+/* The context that a command runs in: a cluster by its name (docs/reference/cli.md).
  *
  * --context names it, else VERTX_CLUSTER_CONTEXT, else `vxc context use` did. An option that says
  * one of its settings counts more; so does a variable, unless --context names it. Endpoints,

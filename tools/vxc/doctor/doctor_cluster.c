@@ -151,10 +151,11 @@ static void check_fence(struct vxc_doctor *d)
                         "the node of %s was removed by the failover to site %s (epoch %" PRIu64
                         ") and cannot start again",
                         d->data, fence.site, fence.epoch);
-        vxc_doctor_do(d,
-                      "before you replace the directory (see docs/sites.md, Failback), list the "
-                      "writes that only it has",
-                      "vxc site lost-writes --data %s", d->word);
+        vxc_doctor_do(
+            d,
+            "before you replace the directory (see docs/operators/sites.md, Failback), list the "
+            "writes that only it has",
+            "vxc site lost-writes --data %s", d->word);
     } else if (rv == VXC_ECORRUPT) {
         vxc_doctor_unknown(d, "fenced", "%s", err.text);
     }

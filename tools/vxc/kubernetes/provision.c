@@ -228,7 +228,7 @@ static int check_rotation(struct provision *p, const char *name, const json_t *n
         rv = vxc_error_set(&p->err, VXC_EINVAL,
                            "the certificate in the Secret %s and tls.authorities do not trust each "
                            "other: change the list one step at a time (see Rotate the CA in "
-                           "docs/kubernetes.md)",
+                           "docs/operators/kubernetes.md)",
                            name);
     }
     vxc_buffer_free(&trusted);

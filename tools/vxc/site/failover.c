@@ -243,7 +243,7 @@ static int fail_over(struct failover *f)
     if (rv == 0) {
         show_result(f, false);
         vxc_cli_say(cli,
-                    "next steps (see docs/sites.md, Failback):\n"
+                    "next steps (see docs/operators/sites.md, Failback):\n"
                     "  stop the nodes of the previous site, and keep their data directories\n"
                     "  list the lost writes there: vxc site lost-writes --data DIR --after %" PRIu64
                     "\n  add them again with empty directories and new ids: vxc member add ADDRESS "

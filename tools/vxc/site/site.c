@@ -64,8 +64,8 @@ int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_d
     vxc_census_diagnose(census, &diagnosis);
     const struct vxc_finding *split = vxc_diagnosis_find(&diagnosis, "split_brain");
     if (split != NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (see docs/recovery.md, Split brain)",
-                            split->cause);
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                            "%s (see docs/operators/recovery.md, Split brain)", split->cause);
     }
     return diagnosis.topology.source != NULL ? 0 : fail_unreachable(cli, census);
 }

@@ -304,10 +304,11 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census
                             c->index);
     }
     if (!c->equal) {
-        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
-                            "state digests differ at index %" PRIu64
-                            "; to find the corrupt member, see docs/recovery.md, Corruption",
-                            c->index);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_INTEGRITY,
+            "state digests differ at index %" PRIu64
+            "; to find the corrupt member, see docs/operators/recovery.md, Corruption",
+            c->index);
     }
     vxc_cli_say(cli, "all digests are equal at index %" PRIu64, c->index);
     return VXC_EXIT_DONE;

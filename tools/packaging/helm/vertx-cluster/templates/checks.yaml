@@ -24,7 +24,7 @@
                                  "clusterSecret" .Values.clusterSecret "tls.node.secret" $tls.node.secret }}
     {{- if not $value }}
       {{- fail (printf "a standby site joins an existing cluster, and needs the value %s (see %s)" $key
-          "Standby site in docs/kubernetes.md") }}
+          "Standby site in docs/operators/kubernetes.md") }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -69,7 +69,7 @@
       {{- end }}
     {{- else if and .spec.volumeName (ge (trimPrefix $prefix .metadata.name | atoi) (int $.Values.replicas)) }}
       {{- fail (printf "replicas=%d would stop the member with the claim %s: %s" (int $.Values.replicas) .metadata.name
-          "raise replicas, or first remove the member and delete its claim (see Scale in docs/kubernetes.md)") }}
+          "raise replicas, or first remove the member and delete its claim (see Scale in docs/operators/kubernetes.md)") }}
     {{- end }}
   {{- end }}
 {{- end }}

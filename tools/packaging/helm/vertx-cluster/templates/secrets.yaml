@@ -64,7 +64,7 @@ data: {{ toJson $data }}
   {{- $oldIssuer := dig "annotations" "vertx-cluster/issuer" "" .metadata }}
   {{- if not (and (has $oldIssuer $fingerprints) (contains $issuer.Cert (get .data "ca.crt" | b64dec))) }}
     {{- fail (printf "the certificate in the Secret %s-node and tls.authorities=%v do not trust each other: %s" $name
-        $tls.authorities "change the list one step at a time (see Rotate the CA in docs/kubernetes.md)") }}
+        $tls.authorities "change the list one step at a time (see Rotate the CA in docs/operators/kubernetes.md)") }}
   {{- end }}
 {{- end }}
 

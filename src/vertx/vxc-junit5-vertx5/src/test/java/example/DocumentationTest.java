@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 class DocumentationTest {
     @Test
     void theGuideShowsCodeThatRuns() {
-        Documentation.verify("docs/testing.md");
+        Documentation.verify("docs/developers/testing.md");
     }
 }

@@ -19,7 +19,7 @@ import io.vertx.junit5.VertxTestContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The examples of docs/testing.md. */
+/** The examples of docs/developers/testing.md. */
 @VertxCluster(nodes = 2)
 class ShopIT {
     @Test

@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 class DocumentationTest {
     @Test
     void theShownCodeIsCompiledAndRun() {
-        Documentation.verify("docs/java.md");
+        Documentation.verify("docs/developers/java.md");
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The programs of docs/java.md. */
+/** The programs of docs/developers/java.md. */
 class ExamplesIT {
     @TempDir
     static Path folder;

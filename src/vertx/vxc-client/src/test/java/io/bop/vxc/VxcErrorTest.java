@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class VxcErrorTest {
     @Test
     void codesNamesAndTextsAreTheProtocols() {
-        List<String> expected = Project.lines("docs/protocol.md").stream()
+        List<String> expected = Project.lines("docs/reference/protocol.md").stream()
                 .filter(line -> line.matches("\\| -\\d+ \\| E\\w+ \\| .* \\|"))
                 .collect(Collectors.toList());
         List<String> actual = new ArrayList<>();

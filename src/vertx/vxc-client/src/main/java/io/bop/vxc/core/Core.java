@@ -33,7 +33,7 @@ import java.util.Set;
 public final class Core {
     /** The remedy for a client that has never reached a server. */
     public static final String NO_SERVER =
-            "to get a server, run \"vxcd --port 7400\" or its container image (see docs/containers.md)";
+            "to get a server, run \"vxcd --port 7400\" or its container image (see docs/operators/containers.md)";
 
     enum Phase { DOWN, HELLO, SESSION, READY }
 

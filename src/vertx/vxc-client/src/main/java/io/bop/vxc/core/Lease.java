@@ -1,7 +1,7 @@
 package io.bop.vxc.core;
 
 /**
- * Computes until when the server cannot have expired a session, by the client's clock alone (docs/leases.md).
+ * Computes until when the server cannot have expired a session, by the client's clock alone (docs/reference/leases.md).
  *
  * <p>The server counts the session timeout from when it received a request, so the client counts from when it sent one
  * that a primary with a quorum has answered. A tenth of each timeout is the margin for clock drift.

@@ -1,6 +1,6 @@
 package io.bop.vxc.wire;
 
-/** How a field is encoded (docs/protocol.md, "Types"), and what holds it in Java. */
+/** How a field is encoded (docs/reference/protocol.md, "Types"), and what holds it in Java. */
 enum FieldType {
     /** {@code Long}, 0 to 255. */
     U8,

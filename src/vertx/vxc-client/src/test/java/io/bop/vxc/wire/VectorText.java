@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Fields as tests/vectors write them (docs/protocol.md, "Golden vectors"). */
+/** Fields as tests/vectors write them (docs/reference/protocol.md, "Golden vectors"). */
 final class VectorText {
     private VectorText() {
     }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class DocumentationTest {
     @Test
     void theShownCodeIsCompiledAndRun() {
-        Documentation.verify("docs/vertx.md");
+        Documentation.verify("docs/developers/vertx.md");
     }
 
     @Test

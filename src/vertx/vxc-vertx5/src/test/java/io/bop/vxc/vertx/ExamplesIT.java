@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The programs of docs/vertx.md. */
+/** The programs of docs/developers/vertx.md. */
 class ExamplesIT {
     @BeforeEach
     void tellTheEndpoint() {

@@ -19,8 +19,8 @@ public final class BundledVxc {
         if (architecture == null) {
             throw new IllegalStateException("the bundled vxc does not run on " + platform + ": it needs Linux on"
                     + " x86-64 or arm64. Run this jar in a Linux container or in WSL 2, or use the vxc of the container"
-                    + " image (see docs/containers.md). The Java client, io.bop:vxc-client, reads and writes the data"
-                    + " of an embedded node on every platform (see docs/java.md)");
+                    + " image (see docs/operators/containers.md). The Java client, io.bop:vxc-client, reads and"
+                    + " writes the data of an embedded node on every platform (see docs/developers/java.md)");
         }
         BundledProgram program =
                 BundledProgram.find(BundledVxc.class.getClassLoader(), "io/bop/vxc/cli/" + architecture + "/", "vxc");

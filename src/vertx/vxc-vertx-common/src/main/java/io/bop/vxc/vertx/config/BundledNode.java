@@ -79,8 +79,9 @@ final class BundledNode {
             return;
         }
         throw new IllegalStateException("cannot start the bundled vxcd: " + whyPortable() + ", and " + problem
-                + ".\nAlternatively, build and load the container image (see docs/containers.md), and run\n    "
-                + imageCommand(version()) + "\nThen start the application with -Dvxc.endpoints=127.0.0.1:7400, or set"
+                + ".\nAlternatively, build and load the container image (see docs/operators/containers.md),"
+                + " and run\n    " + imageCommand(version())
+                + "\nThen start the application with -Dvxc.endpoints=127.0.0.1:7400, or set"
                 + " VERTX_CLUSTER_ENDPOINTS=127.0.0.1:7400");
     }
 

@@ -259,7 +259,7 @@ final class Supervisor {
             if (config.isPortable() && lastEndpoint == null) {
                 log.warn("this application uses the portable vxcd, because " + config.bundled().whyPortable()
                         + ". It is for development and tests: one node on loopback, without TLS or authentication. In"
-                        + " production, use the native vxcd on Linux; see docs/portable.md");
+                        + " production, use the native vxcd on Linux; see docs/developers/portable.md");
             }
             lastEndpoint = now;
             if (started) {

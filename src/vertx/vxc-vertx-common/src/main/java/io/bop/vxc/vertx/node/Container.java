@@ -46,8 +46,8 @@ final class Container {
             return Collections.singletonList("this application runs a standalone vxcd in a container (" + evidence
                     + "): replicas do not see each other, and each one holds every lock. Set endpoints"
                     + " (VERTX_CLUSTER_ENDPOINTS) to use separate servers, or server.discover (VERTX_CLUSTER_DISCOVER)"
-                    + " to form a cluster; see docs/kubernetes.md. For a single instance, set server.standalone"
-                    + " (VERTX_CLUSTER_STANDALONE) to true");
+                    + " to form a cluster; see docs/operators/kubernetes.md. For a single instance, set"
+                    + " server.standalone (VERTX_CLUSTER_STANDALONE) to true");
         }
         Mount mount = mountOf(realPath(data));
         String storage = mount == null ? null : mount.temporaryStorage();

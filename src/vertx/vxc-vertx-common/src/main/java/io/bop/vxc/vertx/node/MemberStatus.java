@@ -57,7 +57,7 @@ final class MemberStatus {
         }
         if (!cluster.equals(primary.json.getString("cluster_id"))) {
             return "belongs to cluster " + cluster + ", but the application uses cluster "
-                    + primary.json.getString("cluster_id") + "; see \"Split brain\" in docs/recovery.md";
+                    + primary.json.getString("cluster_id") + "; see \"Split brain\" in docs/operators/recovery.md";
         }
         JsonObject listed = primary.members().stream().filter(member -> member.getLong("id") == id()).findAny()
                 .orElse(null);
@@ -96,7 +96,7 @@ final class MemberStatus {
         if (isVoter(member)) {
             // As when a former standalone server is its own primary.
             return 2L * voters.size() > expected ? null : "is a voter, but " + count + "; start the other members."
-                    + " If they run, this is a separate cluster: see \"Split brain\" in docs/recovery.md";
+                    + " If they run, this is a separate cluster: see \"Split brain\" in docs/operators/recovery.md";
         }
         boolean activeSite = voters.stream().map(MemberStatus::site).distinct().count() > 1
                 || voters.stream().anyMatch(voter -> Objects.equals(site(voter), site(member)));

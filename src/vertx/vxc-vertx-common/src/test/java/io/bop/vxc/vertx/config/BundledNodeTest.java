@@ -95,6 +95,7 @@ class BundledNodeTest {
         String version = String.join("", Project.lines("src/vertx/pom.xml"))
                 .replaceFirst(".*?<revision>(.*?)</revision>.*", "$1");
         String command = BundledNode.imageCommand(version);
-        assertTrue(Project.lines("docs/containers.md").stream().anyMatch(line -> line.endsWith(command)), command);
+        assertTrue(Project.lines("docs/operators/containers.md").stream().anyMatch(line -> line.endsWith(command)),
+                command);
     }
 }
