@@ -7,9 +7,11 @@ import io.bop.vxc.vertx.node.Host;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
+import io.vertx.core.Closeable;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxException;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.PromiseInternal;
 import io.vertx.core.internal.VertxInternal;
@@ -66,6 +68,20 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     public BopClusterManager(JsonObject config, SSLContext sslContext) {
         super(config, sslContext);
         VertxGeneration.require(5);
+    }
+
+    /**
+     * Returns the manager of a Vert.x instance, for the operations that are not part of the Vert.x API.
+     *
+     * @throws VertxException if the instance is not clustered, or uses another manager
+     */
+    public static BopClusterManager of(Vertx vertx) {
+        ClusterManager manager = ((VertxInternal) vertx).clusterManager();
+        if (!(manager instanceof BopClusterManager)) {
+            throw new VertxException("this Vert.x instance does not use BopClusterManager; its cluster manager is "
+                    + (manager == null ? "none" : manager.getClass().getName()));
+        }
+        return (BopClusterManager) manager;
     }
 
     // ---- the life of a node ----
@@ -181,6 +197,21 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         @Override
         public void closeVertx() {
             vertx.close();
+        }
+
+        @Override
+        public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
+            ContextInternal deployment = ((ContextInternal) context).unwrap();
+            Closeable hook = closed -> release.get().whenComplete((done, failure) -> closed.succeed());
+            try {
+                deployment.addCloseHook(hook);
+            } catch (IllegalStateException undeployed) {
+                // Only some releases throw this, so the check follows.
+            }
+            if (deployment.closeFuture().isClosed()) {
+                release.get();
+            }
+            return () -> deployment.removeCloseHook(hook);
         }
 
         @Override

@@ -4,10 +4,7 @@ import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxException;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
 
 /**
@@ -32,12 +29,8 @@ public final class ClusterHealthCheck {
 
     /** @param detailed if false, the status is only up or down, without data */
     public static Handler<Promise<Status>> createProcedure(Vertx vertx, boolean detailed) {
-        ClusterManager manager = ((VertxInternal) vertx).clusterManager();
-        if (!(manager instanceof BopClusterManager)) {
-            throw new VertxException("this Vert.x instance does not use BopClusterManager; its cluster manager is "
-                    + (manager == null ? "none" : manager.getClass().getName()));
-        }
-        return promise -> Stages.whenDone(Stages.of(() -> ((BopClusterManager) manager).health()),
+        BopClusterManager manager = BopClusterManager.of(vertx);
+        return promise -> Stages.whenDone(Stages.of(manager::health),
                 (details, failure) -> {
                     Status status = new Status().setOk(failure == null);
                     if (detailed) {

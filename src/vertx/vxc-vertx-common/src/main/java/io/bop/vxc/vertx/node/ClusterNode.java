@@ -619,6 +619,17 @@ public final class ClusterNode {
         return call(() -> sessions.retried(() -> call.apply(client)));
     }
 
+    /**
+     * Calls {@code release} when the verticle of the context is undeployed or fails to start, or when Vert.x closes if
+     * the context has no verticle. If that has already happened, it is called immediately, and possibly twice. The
+     * undeployment waits for its result, which therefore must not depend on the cluster.
+     *
+     * @return cancels the call. The caller must keep it, because Vert.x 4 holds its hooks weakly
+     */
+    public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
+        return host.onUndeploy(context, release);
+    }
+
     /** Returns whether the current thread completes stages, in which case it must not block on one. */
     public boolean isDispatcher() {
         return dispatcher.isHere();

@@ -1,6 +1,9 @@
 package io.bop.vxc.vertx.node;
 
+import io.vertx.core.Context;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** The operations of a node's Vert.x instance that differ between Vert.x 4 and 5. Called on the node's threads. */
 public interface Host {
@@ -12,6 +15,9 @@ public interface Host {
 
     /** Closes the Vert.x instance, because its session has expired and {@code onExpired} is {@code close}. */
     void closeVertx();
+
+    /** See {@link ClusterNode#onUndeploy}. */
+    Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release);
 
     Log log();
 }
