@@ -1,15 +1,23 @@
 package io.bop.vxc;
 
 import io.bop.vxc.core.Call;
+import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.Arrays;
+import java.util.Locale;
 import java.util.function.Function;
 
 /** A call of the public API: its outcome goes to a stage, on the client's executor unless it is direct. */
 class ClientCall<T> extends Call {
+    private static final String[] OPERATIONS = Arrays.stream(Kind.values())
+            .map(kind -> kind.name().toLowerCase(Locale.ROOT)).toArray(String[]::new);
+
     final VxcClient client;
     final CallFuture<T> future = new CallFuture<>(this::canceled);
     final CallMode mode;
     private final Function<Message, T> decode;
+    private final String operation;
+    private final long createdNs = System.nanoTime();
     long queuedNs; // when it began to wait for its turn
 
     ClientCall(VxcClient client, Message request, CallMode mode, Function<Message, T> decode) {
@@ -17,6 +25,7 @@ class ClientCall<T> extends Call {
         this.client = client;
         this.mode = mode;
         this.decode = decode;
+        operation = OPERATIONS[request.kind.ordinal()];
     }
 
     /** On the thread that drives, before the core knows of it. */
@@ -26,7 +35,7 @@ class ClientCall<T> extends Call {
 
     @Override
     protected void done(Message reply) {
-        client.ended(this);
+        client.ended(this, null);
         if (mode.direct) {
             client.dispatchDirectly(() -> complete(reply));
         } else {
@@ -36,8 +45,15 @@ class ClientCall<T> extends Call {
 
     @Override
     protected void failed(VxcException failure) {
-        client.ended(this);
+        client.ended(this, failure);
         client.dispatch(() -> future.completeExceptionally(failure));
+    }
+
+    /** @param observer {@code null} if there is none */
+    void report(CallObserver observer, VxcException failure) {
+        if (observer != null) {
+            observer.completed(operation, System.nanoTime() - createdNs, failure);
+        }
     }
 
     private void complete(Message reply) {

@@ -84,6 +84,7 @@ public final class VxcClient implements AutoCloseable {
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
+        core.setKeepLostLocks(options.keepLostLocks);
         core.setMaxStalenessMs(options.maxStalenessMs);
         memory = options.memory == null ? new ClusterMemory() : options.memory;
         router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random, memory);
@@ -371,6 +372,7 @@ public final class VxcClient implements AutoCloseable {
         try {
             admission.enter(call);
         } catch (VxcException busy) {
+            call.report(options.callObserver, busy);
             return failed(busy);
         }
         return call.future;
@@ -387,8 +389,9 @@ public final class VxcClient implements AutoCloseable {
         execute(nowMs -> core.cancel(call, nowMs), () -> { });
     }
 
-    /** It is under way no more. */
-    void ended(ClientCall<?> call) {
+    /** @param failure {@code null} if the call has succeeded */
+    void ended(ClientCall<?> call, VxcException failure) {
+        call.report(options.callObserver, failure);
         admission.leave(call);
     }
 

@@ -25,6 +25,8 @@ public final class VxcOptions {
     int queueMax;
     boolean onlyGiven;
     boolean deltaEvents;
+    boolean keepLostLocks;
+    CallObserver callObserver; // null: none
     Transport transport = new TcpTransport();
     CredentialOptions credentials = new CredentialOptions();
     Resolver resolver = Resolver.system();
@@ -48,6 +50,8 @@ public final class VxcOptions {
         queueMax = other.queueMax;
         onlyGiven = other.onlyGiven;
         deltaEvents = other.deltaEvents;
+        keepLostLocks = other.keepLostLocks;
+        callObserver = other.callObserver;
         transport = other.transport;
         credentials = new CredentialOptions(other.credentials);
         resolver = other.resolver;
@@ -276,6 +280,22 @@ public final class VxcOptions {
     /** Sets the listener for changes of the connection and the session. */
     public VxcOptions listener(ClientListener listener) {
         this.listener = Objects.requireNonNull(listener, "listener");
+        return this;
+    }
+
+    /**
+     * Sets whether a {@linkplain HeldLock#lost lost} lock stays held in the cluster until the application releases it
+     * or the session expires. If the session recovers, the next holder then waits until this one has stopped its work.
+     * Default: false, which releases a lost lock as soon as possible.
+     */
+    public VxcOptions keepLostLocks(boolean keep) {
+        this.keepLostLocks = keep;
+        return this;
+    }
+
+    /** Sets the observer of all calls that pass the client's own argument checks. Default: none. */
+    public VxcOptions callObserver(CallObserver observer) {
+        this.callObserver = Objects.requireNonNull(observer, "observer");
         return this;
     }
 

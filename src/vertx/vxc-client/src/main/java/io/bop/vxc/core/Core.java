@@ -95,6 +95,11 @@ public final class Core {
         handshake.deltaEvents = enabled;
     }
 
+    /** Sets whether a lost lock is released only by the application. */
+    public void setKeepLostLocks(boolean keep) {
+        session.keepLostLocks = keep;
+    }
+
     /** Limits stale reads, starting with the next connection. 0 means no limit. */
     public void setMaxStalenessMs(long limitMs) {
         handshake.maxStalenessMs = limitMs;

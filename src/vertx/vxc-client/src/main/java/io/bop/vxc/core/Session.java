@@ -21,6 +21,7 @@ final class Session {
     private final Deque<Call> cleanups = new ArrayDeque<>(); // not submitted yet
     private EventCursor cursor = new EventCursor();
 
+    boolean keepLostLocks; // the application releases them
     private boolean wanted; // to be opened or resumed when connected
     private boolean lost; // the server no longer has it
     private boolean closing; // by the application, so its end is not a loss
@@ -253,7 +254,9 @@ final class Session {
     /** Reports the lock as lost, and releases it in case the session is alive. */
     private void giveUp(Locks.Held lock, String reason) {
         listener.lockLost(lock.name, lock.token, reason);
-        cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token));
+        if (!keepLostLocks) {
+            cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token));
+        }
     }
 
     /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
