@@ -1,15 +1,20 @@
 package io.bop.vxc.vertx;
 
+import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Host;
+import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
 import io.vertx.core.Closeable;
 import io.vertx.core.Context;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.impl.ContextInternal;
@@ -27,6 +32,7 @@ import io.vertx.core.spi.cluster.NodeSelector;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,6 +89,28 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                     + (manager == null ? "none" : manager.getClass().getName()));
         }
         return (BopClusterManager) manager;
+    }
+
+    /** Deploys a singleton verticle with the default options. */
+    public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory) {
+        return deploySingleton(name, factory, new DeploymentOptions());
+    }
+
+    /**
+     * Runs a verticle on exactly one of the nodes that make this call: the leader of the {@linkplain #election
+     * election} with this name. The verticle is undeployed when its lock is in doubt, and the node campaigns again.
+     *
+     * <p>The future completes when the verticle has started here, or another node leads. If it fails, the node is not a
+     * candidate; afterward, every failure is retried.
+     *
+     * @param factory creates a new verticle each time that this node is elected. It runs on the caller's context
+     */
+    public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory,
+            DeploymentOptions options) {
+        Objects.requireNonNull(factory, "factory");
+        Vertx joined = node().vertx();
+        return campaign(name, options,
+                (leadership, copy) -> joined.deployVerticle(() -> factory.apply(leadership), copy));
     }
 
     // ---- the life of a node ----

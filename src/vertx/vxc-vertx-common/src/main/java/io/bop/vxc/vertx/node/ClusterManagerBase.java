@@ -1,6 +1,8 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.vertx.config.VxcConfig;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.json.JsonObject;
@@ -17,6 +19,7 @@ import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -192,6 +195,23 @@ public abstract class ClusterManagerBase {
     /** Removes a registration. While Vert.x is closing, one that cannot be removed disappears with the session. */
     protected CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
         return farewell.unlessAway(node().removeRegistration(address, registration));
+    }
+
+    /** Returns the election with this name, to campaign in it or to observe its leader. It sends no request. */
+    public Election election(String name) {
+        return new Election(node(), name);
+    }
+
+    /** Implements {@code deploySingleton}, whose verticle type differs between Vert.x 4 and 5. */
+    protected Future<Candidate> campaign(String name, DeploymentOptions options,
+            BiFunction<Leadership, DeploymentOptions, Future<String>> deploy) {
+        Objects.requireNonNull(name, "name");
+        if (options.isHa() || options.getInstances() != 1) {
+            return Future.failedFuture(new IllegalArgumentException("singleton " + name + " must have one instance and"
+                    + " no HA, because the election decides where it runs; it may deploy further verticles itself"));
+        }
+        DeploymentOptions copy = new DeploymentOptions(options);
+        return node().campaign(name, leadership -> deploy.apply(leadership, new DeploymentOptions(copy)));
     }
 
     /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */

@@ -19,6 +19,7 @@ import io.bop.vxc.vertx.data.SharedMap;
 import io.bop.vxc.vertx.data.SyncMap;
 import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.eventbus.ReplyException;
@@ -64,7 +65,7 @@ public final class ClusterNode {
     private static final int CALLS_WAITING_MAX = 262_144;
     private static final byte[] NO_INFO = new byte[0];
     /** Milliseconds before the session can expire at which a node with exclusive work is suspended, to stop it. */
-    private static final long AHEAD_MS = 1000;
+    static final long AHEAD_MS = 1000;
     /** Milliseconds that such a node has to reconnect after a close: a new primary is found within a second. */
     private static final long GRACE_MS = 3000;
     /**
@@ -89,6 +90,8 @@ public final class ClusterNode {
     private final Registrations registrations;
     private final Sessions sessions;
     private final Locks locks;
+    private final Elections elections;
+    private final Activity activity = new Activity();
     private final NearCaches nearCaches;
     private final Readiness readiness;
     private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
@@ -132,8 +135,8 @@ public final class ClusterNode {
         directory = new NodeDirectory(this::client, sessions, members, outage);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
         ha = new HighAvailability(this, log, members, sessions, this::client);
-        locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () ->
-                options().credentialsOf(client).clusterOf(client));
+        locks = new Locks(this, Locks.Use.LOCKS);
+        elections = new Elections(this, log, dispatcher, new Locks(this, Locks.Use.ELECTIONS));
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
         readiness = new Readiness(config, this::client, server::get);
     }
@@ -238,7 +241,13 @@ public final class ClusterNode {
         return config.clientOptions(endpoints)
                 .transport(transport)
                 .queueMax(CALLS_WAITING_MAX)
+                .callObserver(activity)
                 .executor(dispatcher);
+    }
+
+    /** Returns the options for the further clients that hold locks. */
+    VxcOptions lockOptions() {
+        return options().credentialsOf(client).clusterOf(client);
     }
 
     private CompletionStage<Void> enter(long session) {
@@ -418,7 +427,9 @@ public final class ClusterNode {
         ha.close();
         nearCaches.close();
         readiness.close();
-        CompletionStage<Void> all = locks.close(clean).thenCompose(done -> closed).thenCompose(done -> stopServer());
+        CompletionStage<Void> withdrawn = elections.close(clean);
+        CompletionStage<Void> all = locks.close(clean).thenCompose(done -> withdrawn).thenCompose(done -> closed)
+                .thenCompose(done -> stopServer());
         if (first) {
             all.whenComplete((done, failure) -> left.complete(null));
         }
@@ -592,14 +603,13 @@ public final class ClusterNode {
     /** Acquires a lock. Fails with "Timed out waiting to get lock …" if it is not granted in time. */
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
         Context context = vertx.getOrCreateContext();
-        return call(() -> locks.acquire(name, timeoutMs)
-                .thenApply(held -> {
-                    if (!held.isPresent()) {
-                        throw new LockTimeoutException(name);
-                    }
-                    nearCaches.barrier(); // the grant uses another connection, and can overtake invalidations
-                    return new FencedLock(held.get(), context, locks::release);
-                }));
+        return call(() -> activity.lockWait(locks.acquire(name, timeoutMs, null).thenApply(held ->
+                new FencedLock(held.orElseThrow(() -> new LockTimeoutException(name)), context, locks::release))));
+    }
+
+    /** @param deploy runs on the caller's context each time that the node is elected */
+    Future<Candidate> campaign(String name, Function<Leadership, Future<String>> deploy) {
+        return Contexts.future(vertx, call(() -> elections.campaign(name, deploy)));
     }
 
     // ---- for what is shared ----
@@ -642,8 +652,20 @@ public final class ClusterNode {
         }
     }
 
-    private VxcClient client() {
+    VxcClient client() {
         return client;
+    }
+
+    Log log() {
+        return log;
+    }
+
+    Sessions sessions() {
+        return sessions;
+    }
+
+    Activity activity() {
+        return activity;
     }
 
     private <T> CompletionStage<T> call(Supplier<CompletionStage<T>> call) {
@@ -714,6 +736,7 @@ public final class ClusterNode {
 
         @Override
         public void sessionLost(long session, String reason) {
+            activity.sessionLosses.increment();
             ClusterNode.this.sessionLost(reason);
         }
 

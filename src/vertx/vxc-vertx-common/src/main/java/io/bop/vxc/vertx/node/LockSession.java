@@ -3,7 +3,6 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.ClientListener;
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcClient;
-import io.bop.vxc.VxcOptions;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -23,6 +22,7 @@ final class LockSession {
     private static final long BEHIND_MAX = 1024;
 
     private final VxcClient client;
+    private final boolean leading;
     private final Set<Long> waiting = new LinkedHashSet<>(); // the oldest first
     private final Set<HeldLock> held = new LinkedHashSet<>();
     private long acquires;
@@ -31,20 +31,26 @@ final class LockSession {
     private Throwable refusal; // of the request to open it
 
     /** @param changed called, without the monitor, when the session may have become idle or was lost */
-    LockSession(VxcOptions options, String owner, long leaseMs, Log log, Runnable changed) {
+    LockSession(ClusterNode node, Locks.Use use, Runnable changed) {
         this.changed = changed;
-        client = VxcClient.create(options.listener(new ClientListener() {
+        leading = use == Locks.Use.ELECTIONS;
+        client = VxcClient.create(node.lockOptions().keepLostLocks(leading).listener(new ClientListener() {
             @Override
             public void sessionLost(long session, String reason) {
+                node.activity().lockSessionLosses.increment();
                 end(null);
             }
 
             @Override
             public void lockLost(String name, long token, String reason) {
-                log.warn("lock " + name + " (fencing token " + token + ") was lost: " + reason);
+                node.log().warn("lock " + name + " (fencing token " + token + ") was lost: " + reason);
             }
         }));
-        Stages.whenDone(client.openSession(leaseMs, owner, VxcClient.FOREVER), (session, failure) -> {
+        if (leading) {
+            client.doubtAhead(ClusterNode.AHEAD_MS, 0);
+        }
+        long leaseMs = node.config().sessionTimeoutMs();
+        Stages.whenDone(client.openSession(leaseMs, node.id(), VxcClient.FOREVER), (session, failure) -> {
             if (failure != null) {
                 end(failure);
             }
@@ -78,13 +84,17 @@ final class LockSession {
         return waiting.isEmpty() && held.isEmpty();
     }
 
-    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs) {
+    /** @param cancel completes to cancel the acquire; or {@code null} */
+    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel) {
         long mine;
         synchronized (this) {
             mine = ++acquires;
             waiting.add(mine);
         }
         CompletionStage<Optional<HeldLock>> granted = Stages.of(() -> client.lock(name).direct().acquire(waitMs));
+        if (cancel != null) {
+            cancel.thenRun(() -> granted.toCompletableFuture().cancel(true));
+        }
         return granted.whenComplete((lock, failure) -> {
             synchronized (this) {
                 waiting.remove(mine);
@@ -94,7 +104,7 @@ final class LockSession {
                     lost = true; // it is told of a moment later, and takes no more from now on
                 }
             }
-            if (failure == null && lock.isPresent()) {
+            if (failure == null && lock.isPresent() && !leading) {
                 lock.get().lost().thenRun(() -> { // possibly before the session ends
                     released(lock.get());
                     changed.run();

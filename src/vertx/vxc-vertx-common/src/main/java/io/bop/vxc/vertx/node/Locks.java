@@ -3,14 +3,12 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
-import io.bop.vxc.VxcOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * The locks of a node. They live in sessions of their own: while an acquire waits, the server keeps the answer to every
@@ -25,38 +23,44 @@ final class Locks {
      */
     private static final int SESSIONS_MAX = 64;
 
-    private final String owner;
-    private final long leaseMs;
-    private final Log log;
-    private final Sessions calls;
-    private final Supplier<VxcOptions> options;
+    /** What the locks are used for. Each use has its own sessions. */
+    enum Use {
+        /** {@code SharedData.getLock}. A lost lock is released in the background. */
+        LOCKS,
+        /** A lock is lost early enough to stop a verticle, and is kept until {@link #release}. */
+        ELECTIONS
+    }
+
+    private final ClusterNode node;
+    private final Use use;
     private final List<LockSession> sessions = new ArrayList<>(); // oldest first
     private boolean closed;
 
-    /** @param owner whom the server's lists show as the holder: the node */
-    Locks(String owner, long leaseMs, Log log, Sessions calls, Supplier<VxcOptions> options) {
-        this.owner = owner;
-        this.leaseMs = leaseMs;
-        this.log = log;
-        this.calls = calls;
-        this.options = options;
+    Locks(ClusterNode node, Use use) {
+        this.node = node;
+        this.use = use;
     }
 
-    /** Empty when it was not granted in time. An acquire whose session ends meanwhile queues again in the next. */
-    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs) {
+    /**
+     * The result is empty if the lock was not granted in time. If the session expires meanwhile, an acquire with a
+     * limited wait queues again in the next session, and one without a limit has an empty result.
+     *
+     * @param cancel completes to cancel the acquire; or {@code null}
+     */
+    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel) {
         CompletableFuture<Optional<HeldLock>> result = new CompletableFuture<>();
-        acquire(name, waitMs, waitMs, System.nanoTime(), result);
+        acquire(name, waitMs, waitMs, System.nanoTime(), cancel, result);
         return result;
     }
 
-    private void acquire(String name, long restMs, long waitMs, long begunNs,
+    private void acquire(String name, long restMs, long waitMs, long begunNs, CompletionStage<?> cancel,
             CompletableFuture<Optional<HeldLock>> result) {
         LockSession session;
         CompletionStage<Optional<HeldLock>> acquired;
         try {
             synchronized (this) { // the session must not be closed as idle in between
                 session = current();
-                acquired = session.acquire(name, restMs);
+                acquired = session.acquire(name, restMs, cancel);
             }
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
@@ -65,11 +69,14 @@ final class Locks {
         Stages.whenDone(acquired, (held, failure) -> {
             long leftMs = waitMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             if (failure == null || !session.isLost()) {
+                if (failure == null && held.isPresent()) {
+                    node.nearCaches().barrier(); // the grant uses another connection, and can overtake invalidations
+                }
                 Stages.complete(result, held, failure);
             } else if (session.refusal() != null) {
                 result.completeExceptionally(session.refusal());
             } else if (leftMs > 0) {
-                acquire(name, leftMs, waitMs, begunNs, result);
+                acquire(name, leftMs, waitMs, begunNs, cancel, result);
             } else {
                 result.complete(Optional.empty()); // whatever it was granted went with the session
             }
@@ -89,7 +96,7 @@ final class Locks {
             throw VxcException.failed(VxcError.EBUSY, "this node is already waiting for locks in " + SESSIONS_MAX
                     + " sessions: acquire fewer locks concurrently, or use shorter timeouts");
         }
-        LockSession next = new LockSession(options.get(), owner, leaseMs, log, this::closeUnused);
+        LockSession next = new LockSession(node, use, this::closeUnused);
         sessions.add(next);
         return next;
     }
@@ -106,7 +113,7 @@ final class Locks {
 
     /** Until it is done: a lock that nobody gives back would be held for as long as this program runs. */
     void release(HeldLock lock) {
-        if (lock.isHeld()) {
+        if (use == Use.ELECTIONS || lock.isHeld()) {
             release(lock, new Backoff());
         }
     }
@@ -116,8 +123,8 @@ final class Locks {
             if (failure == null || Stages.isSessionLost(failure) || isClosed(failure)) {
                 released(lock);
             } else {
-                log.warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
-                calls.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
+                node.log().warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
+                node.sessions().dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
             }
         });
     }

@@ -1,6 +1,5 @@
 package io.bop.vxc.vertx.scenarios;
 
-import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.vertx.core.Future;
 import io.vertx.core.VertxOptions;
@@ -11,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 
 /** An HA node with short timeouts, consumers, a {@link NodeRegistry}, and its own network to each server. */
 final class Application implements AutoCloseable {
@@ -24,15 +22,12 @@ final class Application implements AutoCloseable {
     final NodeRegistry registry;
     final List<MessageConsumer<String>> consumers = new ArrayList<>();
     final Set<String> received = ConcurrentHashMap.newKeySet();
-    private final List<Proxy> links = new ArrayList<>();
+    private final Links links;
     private boolean closed;
 
     Application(Vxcd[] servers, int quorum) {
-        for (Vxcd server : servers) {
-            links.add(new Proxy(0, server.endpoint(), Proxy.Cut.NEVER));
-        }
-        JsonObject config = Scenario.config(links.stream().map(Proxy::endpoint).collect(Collectors.joining(",")))
-                .put("onlyGivenEndpoints", true).put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
+        links = new Links(servers);
+        JsonObject config = links.config().put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
                 .put("timeoutMs", CALL_TIMEOUT_MS).put("ephemeral", "run.*");
         node = Node.of(Node.joining(config, new VertxOptions().setHAEnabled(true).setQuorumSize(quorum)));
         registry = new NodeRegistry(node);
@@ -62,11 +57,11 @@ final class Application implements AutoCloseable {
     }
 
     void partition(boolean silent) {
-        links.forEach(silent ? Proxy::cutSilently : Proxy::cutLoudly);
+        links.partition(silent);
     }
 
     void heal() {
-        links.forEach(Proxy::heal);
+        links.heal();
     }
 
     @Override
@@ -74,7 +69,7 @@ final class Application implements AutoCloseable {
         if (!closed) {
             closed = true;
             node.close();
-            links.forEach(Proxy::close);
+            links.close();
         }
     }
 }

@@ -188,11 +188,6 @@ public abstract class Convergence extends Scenario {
 
     // ---- faults ----
 
-    private static void pause(long ms) {
-        long beganNs = System.nanoTime();
-        Wait.until("the pause ends", () -> millisSince(beganNs) >= ms);
-    }
-
     private void expireSessions() {
         Random choices = new Random(random.nextLong()); // the number of sessions depends on timing
         for (SessionInfo session : sessions()) {

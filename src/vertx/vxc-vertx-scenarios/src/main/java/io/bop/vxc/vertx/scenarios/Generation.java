@@ -1,8 +1,12 @@
 package io.bop.vxc.vertx.scenarios;
 
+import io.bop.vxc.vertx.node.Candidate;
+import io.bop.vxc.vertx.node.Leadership;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
+import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
@@ -10,6 +14,7 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
 import java.util.Iterator;
 import java.util.ServiceLoader;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 
 /** What the generations of Vert.x do not have in common; found on the class path. */
@@ -17,6 +22,9 @@ public interface Generation {
     ClusterManager manager(JsonObject config);
 
     ClusterManager manager(JsonObject config, SSLContext sslContext);
+
+    Future<Candidate> deploySingleton(Vertx vertx, String name, Function<Leadership, Verticle> factory,
+            DeploymentOptions options);
 
     /** Completes when the whole cluster knows of the consumer. */
     Future<Void> registered(MessageConsumer<?> consumer);

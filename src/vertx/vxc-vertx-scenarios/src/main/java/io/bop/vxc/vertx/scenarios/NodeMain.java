@@ -2,12 +2,14 @@ package io.bop.vxc.vertx.scenarios;
 
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Paths;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -40,6 +42,12 @@ final class NodeMain {
         System.out.println(NodeProcess.ANSWER + answer);
     }
 
+    private static String describe(GuardedSingleton singleton) {
+        return singleton == null ? "none"
+                : (singleton.leadership.isHeld() ? "held " : singleton.running ? "ended " : "stopped ")
+                        + singleton.leadership.fencingToken();
+    }
+
     private String answer(String[] words) {
         switch (words[0]) {
             case "consume":
@@ -67,6 +75,12 @@ final class NodeMain {
                 return "done";
             case "singles":
                 return String.valueOf(CutOff.Single.RUNNING.size());
+            case "singleton":
+                Node.of(Generation.present().deploySingleton(node.vertx, "job",
+                        leadership -> new GuardedSingleton(Paths.get(words[1]), leadership), new DeploymentOptions()));
+                return "done";
+            case "leadership":
+                return describe(GuardedSingleton.latest);
             default:
                 return "what is " + words[0] + "?";
         }

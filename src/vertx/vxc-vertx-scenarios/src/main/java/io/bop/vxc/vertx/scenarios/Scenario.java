@@ -127,6 +127,12 @@ abstract class Scenario {
                 .count();
     }
 
+    /** Lets a fault last. Tests wait for conditions instead. */
+    static void pause(long ms) {
+        long beganNs = System.nanoTime();
+        Wait.until("the pause ends", () -> millisSince(beganNs) >= ms);
+    }
+
     static long millisSince(long ns) {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ns);
     }

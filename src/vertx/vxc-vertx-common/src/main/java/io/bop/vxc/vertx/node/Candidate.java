@@ -1,0 +1,249 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.HeldLock;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcLock;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.VertxException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * This node's participation in an {@link Election}. It campaigns until it is closed, the verticle that created it is
+ * undeployed, or Vert.x closes. Thread-safe.
+ *
+ * <p>It repeats these steps: acquire the lock, start the verticle, wait for the end of the {@link Leadership}, stop the
+ * verticle, release the lock. Each step waits for the previous one, so a successor starts only after the verticle has
+ * stopped, unless the session expires first.
+ */
+public final class Candidate {
+    /** Milliseconds before a leader that gave up campaigns again. It doubles after each failed start. */
+    private static final long PAUSE_MS_MIN = 1000;
+    private static final long PAUSE_MS_MAX = 16_000;
+
+    private final ClusterNode node;
+    private final Elections elections;
+    private final Log log;
+    private final String name;
+    private final Context context;
+    private final Function<Leadership, Future<String>> deploy;
+    private final Backoff backoff = new Backoff();
+    private final CompletableFuture<Candidate> opened = new CompletableFuture<>();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private volatile Leadership leadership; // until its verticle has stopped; or null
+    private volatile boolean closing;
+    // The following are used on the dispatcher.
+    private Runnable unhook;
+    private CompletableFuture<Void> cancelAcquire = new CompletableFuture<>();
+    private boolean starting;
+    private long pauseMs = PAUSE_MS_MIN;
+    private String obstacle; // the last reason why it could not campaign
+
+    /** @param deploy runs on the caller's context, and returns the deployment id or {@code null} if there is none */
+    Candidate(ClusterNode node, Elections elections, Log log, String name,
+            Function<Leadership, Future<String>> deploy) {
+        this.node = node;
+        this.elections = elections;
+        this.log = log;
+        this.name = name;
+        this.deploy = deploy;
+        context = node.vertx().getOrCreateContext();
+    }
+
+    /** Returns whether this candidate {@linkplain Leadership#isHeld holds the leadership}. It sends no request. */
+    public boolean isLeader() {
+        Leadership current = leadership;
+        return current != null && current.isHeld();
+    }
+
+    /**
+     * Stops campaigning. The future completes when the verticle, if this node ran it, has stopped; the lock is then
+     * released in the background. Calling it again has no further effect.
+     */
+    public Future<Void> close() {
+        return Contexts.future(node.vertx(), withdraw());
+    }
+
+    // ---- campaigning ----
+
+    /** The first attempt does not wait, so that the caller learns of a failure or of the first start. */
+    CompletionStage<Candidate> open() {
+        elections.dispatch(() -> {
+            unhook = node.onUndeploy(context, this::withdrawOnUndeploy);
+            campaign(0);
+        });
+        return opened;
+    }
+
+    private void campaign(long waitMs) {
+        if (closing) {
+            return;
+        }
+        cancelAcquire = new CompletableFuture<>();
+        elections.whenDone(elections.acquire(name, waitMs, cancelAcquire), (lock, failure) -> {
+            if (failure != null) {
+                cannotCampaign(failure);
+            } else if (lock.isPresent()) {
+                lead(lock.get());
+            } else if (waitMs == 0) {
+                campaign(VxcLock.FOREVER);
+                opened.complete(this);
+            } else { // the session expired
+                campaignAfter(backoff.after(null));
+            }
+        });
+    }
+
+    private void campaignAfter(long delayMs) {
+        elections.dispatchAfter(delayMs, () -> campaign(VxcLock.FOREVER));
+    }
+
+    private void cannotCampaign(Throwable failure) {
+        if (closing || opened.completeExceptionally(failure)) {
+            withdraw();
+            return;
+        }
+        if (!Stages.is(failure, VxcError.ECANCELED) && !Objects.equals(failure.getMessage(), obstacle)) {
+            obstacle = failure.getMessage();
+            log.warn("cannot campaign in election " + name + ", retrying: " + obstacle);
+        }
+        campaignAfter(backoff.after(failure));
+    }
+
+    // ---- leading ----
+
+    private void lead(HeldLock lock) {
+        if (closing) {
+            elections.release(lock);
+            return;
+        }
+        backoff.reset();
+        obstacle = null;
+        Leadership term = new Leadership(node.vertx(), lock);
+        leadership = term;
+        starting = true;
+        log.info("this node leads election " + name + " with fencing token " + lock.token());
+        term.end.thenRun(() -> warnIfStuck(term));
+        elections.whenDone(start(term), (id, failure) -> {
+            starting = false;
+            if (failure != null) {
+                startFailed(term, failure);
+                return;
+            }
+            pauseMs = PAUSE_MS_MIN;
+            opened.complete(this);
+            CompletionStage<Void> gone = id == null ? null : elections.undeployment(id);
+            if (gone != null) {
+                gone.thenRun(() -> term.end.complete("its verticle was undeployed"));
+            }
+            elections.whenDone(term.end.thenComposeAsync(reason -> stop(id, gone), elections::dispatch),
+                    (done, none) -> stopped(term, lock.lost().toCompletableFuture().isDone() ? 0 : PAUSE_MS_MIN));
+        });
+    }
+
+    private CompletionStage<String> start(Leadership term) {
+        CompletableFuture<String> started = new CompletableFuture<>();
+        // The context may be busy for longer than the lock lasts.
+        Contexts.run(context, () -> Stages.into(started, Stages.of(() -> term.isHeld()
+                ? deploy.apply(term).toCompletionStage() : CompletableFuture.completedFuture(null))));
+        return started;
+    }
+
+    private void startFailed(Leadership term, Throwable failure) {
+        term.end.complete("its start failed");
+        if (!closing && opened.completeExceptionally(failure)) {
+            withdraw();
+        } else if (!closing) {
+            log.error("the leader of election " + name + " failed to start; campaigning again in " + pauseMs + " ms",
+                    failure);
+        }
+        stopped(term, pauseMs);
+        pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    }
+
+    /** An undeployment fails if another one is in progress, whose {@code stop} may still be running. */
+    private CompletionStage<Void> stop(String id, CompletionStage<Void> gone) {
+        if (id == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        boolean deployed = node.vertx().deploymentIDs().contains(id);
+        Stages.whenDone(Stages.of(() -> node.vertx().undeploy(id).toCompletionStage()), (done, failure) -> {
+            if (failure != null && deployed && !closing) {
+                log.error("the singleton verticle of election " + name + " failed to stop", failure);
+            }
+            elections.checkUndeployments();
+        });
+        return gone;
+    }
+
+    private void stopped(Leadership term, long delayMs) {
+        leadership = null;
+        log.info("this node no longer leads election " + name + ": " + term.end.getNow(null));
+        elections.release(term.lock);
+        if (closing) {
+            finish();
+        } else {
+            campaignAfter(delayMs);
+        }
+    }
+
+    private void warnIfStuck(Leadership term) {
+        elections.dispatchAfter(node.config().sessionTimeoutMs(), () -> {
+            if (leadership == term) {
+                log.warn("the singleton verticle of election " + name + " has not finished its "
+                        + (starting ? "start" : "stop") + " within sessionTimeoutMs after its leadership ended ("
+                        + term.end.getNow(null) + "); it blocks the election, or overlaps its successor if the"
+                        + " session has expired");
+            }
+        });
+    }
+
+    // ---- closing ----
+
+    CompletionStage<Void> withdraw() {
+        closing = true;
+        endLeadership(); // now, so that isLeader is false when close returns
+        elections.dispatch(() -> {
+            cancelAcquire.complete(null);
+            endLeadership();
+            if (leadership == null) {
+                finish();
+            }
+        });
+        return closed;
+    }
+
+    private void endLeadership() {
+        Leadership current = leadership;
+        if (current != null) {
+            current.end.complete("the candidate was closed");
+        }
+    }
+
+    /** A start cannot be interrupted, and one that never completes must not prevent Vert.x from closing. */
+    private CompletionStage<Void> withdrawOnUndeploy() {
+        CompletableFuture<Void> done = Stages.unwrapped(withdraw());
+        elections.dispatch(() -> {
+            if (starting) {
+                Threads.after(node.config().sessionTimeoutMs(), () -> done.complete(null));
+            }
+        });
+        return done;
+    }
+
+    private void finish() {
+        unhook.run();
+        elections.remove(this);
+        opened.completeExceptionally(new VertxException("the campaign in election " + name + " was canceled because its"
+                + " verticle was undeployed or Vert.x closed", true));
+        closed.complete(null);
+    }
+
+    /** Whether a verticle of this candidate may be running. */
+    boolean isRunning() {
+        return leadership != null;
+    }
+}

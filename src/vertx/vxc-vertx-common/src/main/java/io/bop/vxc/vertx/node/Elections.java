@@ -1,0 +1,135 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.HeldLock;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/** The {@linkplain Candidate candidates} of a node, and what they share. Thread-safe. */
+final class Elections {
+    /** Milliseconds between checks for singleton verticles that the application has undeployed. */
+    private static final long CHECK_MS = 1000;
+    /** The releases that do not guarantee that a holder knows of the loss before another one gets the lock. */
+    private static final Pattern WITHOUT_EXCLUSION = Pattern.compile("0[.][12][.].*");
+
+    private final ClusterNode node;
+    private final Log log;
+    private final Executor dispatcher;
+    private final Locks locks;
+    private final Set<Candidate> candidates = new HashSet<>(); // guarded by this
+    private boolean closed; // guarded by this
+    // The following are used on the dispatcher.
+    private final Map<String, CompletableFuture<Void>> deployments = new HashMap<>(); // by id
+    private boolean checking;
+
+    Elections(ClusterNode node, Log log, Executor dispatcher, Locks locks) {
+        this.node = node;
+        this.log = log;
+        this.dispatcher = dispatcher;
+        this.locks = locks;
+    }
+
+    /** @param deploy runs on the caller's context each time that the node is elected */
+    synchronized CompletionStage<Candidate> campaign(String name, Function<Leadership, Future<String>> deploy) {
+        if (closed) {
+            return Stages.failed(VxcException.failed(VxcError.ECANCELED, "this node has left the cluster"));
+        }
+        Candidate candidate = new Candidate(node, this, log, name, deploy);
+        candidates.add(candidate);
+        return candidate.open();
+    }
+
+    synchronized void remove(Candidate candidate) {
+        candidates.remove(candidate);
+    }
+
+    /** If a verticle may still be running, the sessions are left to expire, so that no successor starts early. */
+    CompletionStage<Void> close(boolean clean) {
+        List<Candidate> all;
+        synchronized (this) {
+            closed = true;
+            all = new ArrayList<>(candidates);
+        }
+        all.forEach(Candidate::withdraw);
+        return locks.close(clean && all.stream().noneMatch(Candidate::isRunning));
+    }
+
+    // ---- locks ----
+
+    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel) {
+        String version = node.client().server().version();
+        if (WITHOUT_EXCLUSION.matcher(version).matches()) {
+            return Stages.failed(VxcException.failed(VxcError.EUNSUPPORTED, "election " + name + " needs vxcd 0.3.0 or"
+                    + " later, but the server runs " + version + ", with which two nodes could lead at once: upgrade"
+                    + " all servers first"));
+        }
+        return locks.acquire(name, waitMs, cancel);
+    }
+
+    void release(HeldLock lock) {
+        locks.release(lock);
+    }
+
+    // ---- deployments ----
+
+    /**
+     * Returns a stage that completes when the verticle has stopped, whoever undeploys it. Vert.x has no notification
+     * for that, so the deployments are polled. Called on the dispatcher.
+     */
+    CompletionStage<Void> undeployment(String id) {
+        CompletableFuture<Void> gone = new CompletableFuture<>();
+        deployments.put(id, gone);
+        scheduleCheck();
+        return gone;
+    }
+
+    private void scheduleCheck() {
+        if (!checking && !deployments.isEmpty()) {
+            checking = true;
+            // Not a Vert.x timer, because Vert.x may be waiting for the result in order to close.
+            Threads.after(CHECK_MS, () -> dispatch(() -> {
+                checking = false;
+                check();
+                scheduleCheck();
+            }));
+        }
+    }
+
+    void checkUndeployments() {
+        dispatch(this::check);
+    }
+
+    private void check() {
+        Set<String> gone = new HashSet<>(deployments.keySet());
+        gone.removeAll(node.vertx().deploymentIDs());
+        gone.forEach(id -> deployments.remove(id).complete(null));
+    }
+
+    // ---- the dispatcher ----
+
+    void dispatch(Runnable task) {
+        dispatcher.execute(task);
+    }
+
+    /** The task does not run if the node has left by then. */
+    void dispatchAfter(long delayMs, Runnable task) {
+        node.sessions().dispatchAfter(Math.max(delayMs, 1), task);
+    }
+
+    <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
+        Stages.whenDone(stage, (result, failure) -> dispatch(() -> action.accept(result, failure)));
+    }
+}

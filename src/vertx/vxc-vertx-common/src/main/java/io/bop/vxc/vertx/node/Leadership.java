@@ -1,0 +1,52 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.HeldLock;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One period in which this node leads an {@link Election}. A node that is elected again gets a new instance with a
+ * higher token. Thread-safe.
+ */
+public final class Leadership {
+    final HeldLock lock;
+    /** Completes with the reason when the leader must stop. The lock is released only after it has. */
+    final CompletableFuture<String> end = new CompletableFuture<>();
+    private final Vertx vertx;
+
+    Leadership(Vertx vertx, HeldLock lock) {
+        this.vertx = vertx;
+        this.lock = lock;
+        lock.lost().thenAccept(end::complete);
+    }
+
+    /**
+     * Returns the fencing token. Send it with each write to an external store, and let the store reject tokens lower
+     * than the highest that it has seen: a JVM that was paused acts as the leader until it notices.
+     */
+    public long fencingToken() {
+        return lock.token();
+    }
+
+    /**
+     * Returns false once the leadership has {@linkplain #ended ended}, and immediately after a pause that may have
+     * outlasted it. It sends no request.
+     */
+    public boolean isHeld() {
+        return !end.isDone() && lock.isHeld();
+    }
+
+    /**
+     * Returns a future that completes on the caller's context, with the reason, when the lock is in doubt, the leader
+     * steps down or its {@link Candidate} is closed.
+     */
+    public Future<String> ended() {
+        return Contexts.future(vertx, end);
+    }
+
+    /** Ends this leadership, so that the next candidate takes over. This one campaigns again after a second. */
+    public void stepDown() {
+        end.complete("the leader stepped down");
+    }
+}
