@@ -10,14 +10,12 @@ import io.vertx.core.spi.cluster.NodeListener;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Joins the cluster, runs a {@link Greeter} and a {@link Caller}, and prints what happens. */
+/** Joins the cluster, runs a {@link Greeter}, a {@link Caller} and a {@link Coordinator}, and prints what happens. */
 public final class Main {
     private static final int FAILED = 1;
     private static final int USAGE = 2;
     private static final int NO_SERVER = 3;
     private static final long END_S_MAX = 10;
-    private static final long LEADER_WAIT_MS = TimeUnit.DAYS.toMillis(365); // effectively unlimited
-    private static final long ONCE_LEADER_WAIT_MS = 500;
 
     private final BopClusterManager manager;
     private final String node;
@@ -70,17 +68,17 @@ public final class Main {
     }
 
     private Future<?> start(Vertx vertx) {
-        Caller caller = new Caller(node, once ? ONCE_LEADER_WAIT_MS : LEADER_WAIT_MS, this::say);
-        Future<String> deployed = vertx.deployVerticle(new Greeter(node)).compose(id -> vertx.deployVerticle(caller));
+        Caller caller = new Caller(node, this::say);
+        Future<?> deployed = vertx.deployVerticle(new Greeter(node))
+                .compose(id -> vertx.deployVerticle(caller))
+                .compose(id -> manager.deploySingleton(Coordinator.ELECTION,
+                        leadership -> new Coordinator(leadership, this::say)));
         if (once) {
-            return deployed
-                    .compose(id -> caller.lead().otherwiseEmpty()) // another instance is the leader
-                    .compose(done -> caller.round())
-                    .compose(done -> vertx.close());
+            return deployed.compose(done -> caller.round()).compose(done -> vertx.close());
         }
         Runtime.getRuntime().addShutdownHook(new Thread(() -> leave(vertx), "leave"));
-        return deployed.onSuccess(id -> caller.callForEver())
-                .compose(id -> httpPort == 0 ? deployed : vertx.deployVerticle(new Probes(httpPort)));
+        return deployed.onSuccess(done -> caller.callForEver())
+                .compose(done -> httpPort == 0 ? Future.succeededFuture() : vertx.deployVerticle(new Probes(httpPort)));
     }
 
     /** Leaves on Ctrl-C, so that the other nodes are notified and the lock is released immediately. */
@@ -98,7 +96,7 @@ public final class Main {
     }
 
     /** The first characters of a node's id, as vxc node list shows it. */
-    private static String nameOf(String id) {
+    static String nameOf(String id) {
         return id.substring(0, Math.min(id.length(), 8));
     }
 

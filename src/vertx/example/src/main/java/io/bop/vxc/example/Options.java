@@ -10,7 +10,7 @@ final class Options {
             "usage: java -jar example.jar [--endpoints HOST:PORT,...] [--http-port PORT] [--once]",
             "",
             "A clustered Vert.x application; start several instances. Once a second, each instance calls one of",
-            "the instances and increments a shared counter. A lock elects a leader. Press Ctrl-C to exit.",
+            "the instances and increments a shared counter. One of them is the leader. Press Ctrl-C to exit.",
             "",
             "  --endpoints HOST:PORT,...  vxcd nodes (default: VERTX_CLUSTER_ENDPOINTS; otherwise the embedded node,",
             "                             or 127.0.0.1:7400 if the jar was built without it)",

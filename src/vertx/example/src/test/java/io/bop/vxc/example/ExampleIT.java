@@ -177,8 +177,6 @@ class ExampleIT {
         assertEquals(2, vxc("registration", "get", "greeter").split("\n").length);
         String nodes = vxc("node", "list");
         assertTrue(nodes.startsWith(one.name()) && nodes.contains("\n" + other.name()), nodes);
-        assertEquals("j:{\"node\":\"" + one.name() + "\",\"token\":" + token + "}\n",
-                vxc("map", "get", "example", "s:leader"));
         String lock = vxc("lock", "list");
         assertTrue(lock.matches("leader\t\\w+\t\\d+\t" + one.name() + "[^\t]*\t" + token + "\t1\n"), lock);
     }
