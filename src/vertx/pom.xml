@@ -54,6 +54,7 @@
     <!-- the newest whose jar and tests are both published; 4.5.32 and 5.1.6 of it are not -->
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.7</vertx5.discovery.version>
+    <micrometer.version>1.17.0</micrometer.version>
     <assertj.version>3.27.7</assertj.version>
     <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->
     <awaitility.version>1.7.0</awaitility.version>

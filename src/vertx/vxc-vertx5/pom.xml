@@ -179,6 +179,7 @@
                 <include>**/HealthIT.java</include>
                 <include>**/JoiningIT.java</include>
                 <include>**/MembersIT.java</include>
+                <include>**/MetricsIT.java</include>
                 <include>**/VersionIT.java</include>
               </includes>
               <reportNameSuffix>next</reportNameSuffix>

@@ -28,6 +28,8 @@ public final class NearCaches {
     private long heartbeatMs = NearCacheLimits.HEARTBEAT_MS_MAX;
     private Object heartbeat; // identifies the current series of heartbeats; null: none
     private boolean slotWanted; // a map has found no free slot since the last heartbeat
+    private long droppedHits; // of the caches that no longer exist
+    private long droppedMisses;
     private boolean warned;
     private boolean closed;
 
@@ -46,9 +48,26 @@ public final class NearCaches {
     /** Drops all caches, because the node is leaving. */
     public synchronized void close() {
         closed = true;
-        caches.values().forEach(NearCache::close);
-        caches.clear();
+        caches.values().forEach(this::drop);
         stores.clear();
+    }
+
+    /** Returns the {@linkplain NearCacheStats#hits hits} of all caches that the node has had. */
+    public synchronized long hits() {
+        return droppedHits + caches.values().stream().mapToLong(cache -> cache.stats().hits()).sum();
+    }
+
+    /** Returns the {@linkplain NearCacheStats#misses misses} of all caches that the node has had. */
+    public synchronized long misses() {
+        return droppedMisses + caches.values().stream().mapToLong(cache -> cache.stats().misses()).sum();
+    }
+
+    private void drop(NearCache cache) {
+        cache.close();
+        caches.remove(cache.name());
+        NearCacheStats last = cache.stats();
+        droppedHits += last.hits();
+        droppedMisses += last.misses();
     }
 
     /** @param read sends a linearizable get of the key */
@@ -127,8 +146,7 @@ public final class NearCaches {
     private synchronized void dropIdle() {
         for (NearCache cache : caches.values()) {
             if (cache.sampleIdleMs() >= NearCacheLimits.IDLE_MS && slotWanted) {
-                cache.close();
-                caches.remove(cache.name());
+                drop(cache);
             }
         }
         slotWanted = false;

@@ -1,0 +1,45 @@
+package io.bop.vxc.vertx.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bop.vxc.testing.Project;
+import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
+import io.bop.vxc.vertx.node.ClusterMetrics;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.junit.jupiter.api.Test;
+
+/** Elections and meters with the server of each earlier release. */
+public abstract class ElectionReleases extends Scenario {
+    @Test
+    void earlierReleasesRefuseCampaignsUntilTheyAreUpgraded() throws IOException {
+        for (String line : Project.lines("tests/lib/releases.txt")) {
+            if (!line.startsWith("#")) {
+                check(line.split(" ")[0]);
+            }
+        }
+    }
+
+    private void check(String release) throws IOException {
+        Vxcd server = closing(
+                Vxcd.cluster(Project.releasedPrograms(release), Files.createDirectory(folder.resolve(release)), 1)[0]);
+        Node node = join(config(server));
+        MeterRegistry registry = new SimpleMeterRegistry();
+        new ClusterMetrics(node.manager).bindTo(registry);
+        Solo.Group job = new Solo.Group("job");
+        failure(job.deploy(node.vertx), 0, "EUNSUPPORTED", "election job needs vxcd 0.3.0", "upgrade");
+        assertEquals(0, job.started.size());
+
+        long token = of(node.locking("lock", 0)).fencingToken();
+        assertEquals(token, of(node.manager.election("lock").leader()).fencingToken());
+        assertEquals(1, registry.get("vxc.client.calls").tag("operation", "lock_get").timer().count());
+
+        server.stop();
+        server.start(Project.programs());
+        Wait.until("a campaign succeeds", () -> of(job.deploy(node.vertx).map(true).otherwise(false)));
+        assertEquals(1, job.running.size());
+    }
+}
