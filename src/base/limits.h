@@ -353,6 +353,9 @@
 /* multiple of the budget at which the slowest watcher is disconnected; requests that were in flight
  * when throttling began fit below it */
 #define VXC_BACKLOG_HARD_TIMES 4u
+/* times the budget, up to which events keep old values. One small command can remove many large
+ * entries; this stays below the hard limit so that only the watchers of old values are affected. */
+#define VXC_BACKLOG_OLD_VALUE_TIMES 2u
 /* ms that a watcher may throttle producers without reading anything: a long garbage collection */
 #define VXC_BACKLOG_STALL_MS 2000u
 /* ms that it may throttle them while reading; longer is a sustained overload, not a burst */

@@ -27,6 +27,8 @@ struct vxc_feed_stats {
     size_t ready;          /* subscribers that vxc_feed_take_ready() would return */
 };
 const struct vxc_feed_stats *vxc_feed_stats(const struct vxc_fsm *fsm);
+/* An old value that would take the backlog above `bytes` is lost; its watchers get a resync. */
+void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes);
 
 /* `owner` is what vxc_feed_take_ready() returns for it. Free it before the state machine. */
 struct vxc_subscriber *vxc_subscriber_create(struct vxc_fsm *fsm, void *owner);
@@ -47,13 +49,21 @@ enum vxc_feed_status {
     VXC_FEED_AGAIN, /* one step was done without yielding an event */
     VXC_FEED_EMPTY, /* nothing is queued up to that sequence */
     VXC_FEED_WAIT,  /* the next list needs the paused entry to proceed */
-    VXC_FEED_LOST,  /* the history no longer has the rest of a replay: resume the session again */
+    VXC_FEED_LOST,  /* the rest of a replay, or an old value, is gone: resume the session again */
+};
+
+/* What a map watch learns about the previous state of an entry. Stored in its row. */
+enum vxc_watch_detail {
+    VXC_DETAIL_NONE = 0,
+    VXC_DETAIL_EXISTED = 1,
+    VXC_DETAIL_OLD_VALUE = 2, /* and whether it existed */
 };
 
 struct vxc_delivery {
     const struct vxc_event *event; /* borrowed until the subscriber's next call */
     uint64_t watch;                /* 0 for an event to the session itself */
     bool as_list;                  /* to be sent with vxc_fsm_event_view() */
+    enum vxc_watch_detail detail;  /* of the watch */
 };
 
 /* Takes one step of bounded cost towards the next event whose sequence is at most `until`. */

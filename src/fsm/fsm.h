@@ -80,6 +80,9 @@ struct vxc_event {
     /* Format 1 only; see vxc_fsm_event_view(). An encoded list: node ids in join order, or pairs
      * (node id, seq u64 + data). */
     struct vxc_slice view;
+    struct vxc_slice old_value; /* of a map entry, if a watch asks for it; data == NULL: none */
+    bool existed;               /* a put replaced a map entry */
+    bool old_value_lost;        /* a watch asks for it, but the backlog was too large */
 };
 
 struct vxc_fsm_hooks {

@@ -33,6 +33,8 @@ void vxc_delivery_start(struct vxc_caller *caller, uint64_t session)
         o->subscriber = vxc_subscriber_create(g->options.fsm, caller);
         LIST_INSERT_HEAD(&g->delivery.subscribers, caller, of_subscribers);
     }
+    vxc_feed_limit_old_values(g->options.fsm,
+                              VXC_BACKLOG_OLD_VALUE_TIMES * g->options.budget->backlog);
     vxc_subscriber_set_deltas(o->subscriber, (caller->features & VXC_FEATURE_DELTAS) != 0);
     vxc_subscriber_start(o->subscriber, session);
 }
@@ -225,8 +227,9 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {
-        vxc_delivery_cut(caller, VXC_ERESYNC,
-                         "the events that the client missed were discarded during their replay");
+        vxc_delivery_cut(
+            caller, VXC_ERESYNC,
+            "slow watcher: events or their old values were discarded before it read them");
     }
     return status;
 }

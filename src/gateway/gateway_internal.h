@@ -138,7 +138,7 @@ struct vxc_join_reply {
 struct vxc_event_frame {
     uint64_t index;
     uint32_t ordinal;
-    bool as_list;
+    uint8_t form;     /* see form_of() in push.c */
     uint64_t version; /* of the registrations in it */
     struct vxc_buffer bytes;
 };

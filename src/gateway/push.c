@@ -26,6 +26,22 @@ static void data_event(const struct vxc_event *e, struct vxc_message *m)
     };
 }
 
+static void change_event(const struct vxc_event *e, bool with_old_value, struct vxc_message *m)
+{
+    m->kind = VXC_KIND_EVENT_CHANGE;
+    m->event_change = (struct vxc_msg_event_change){
+        .index = e->index,
+        .ordinal = e->ordinal,
+        .type = (uint8_t)e->type,
+        .name = e->name,
+        .key = {.present = e->key.data != NULL, .bytes = e->key},
+        .value = {.present = e->value.data != NULL, .bytes = e->value},
+        .existed = e->existed,
+        .old_value = {.present = with_old_value && e->old_value.data != NULL,
+                      .bytes = e->old_value},
+    };
+}
+
 static int members_event(struct vxc_gateway *g, const struct vxc_event *e, struct vxc_message *m)
 {
     m->kind = VXC_KIND_EVENT_MEMBERS;
@@ -95,6 +111,33 @@ static bool is_session_end(const struct vxc_event *e)
     return e->type == VXC_EVENT_SESSION_EXPIRED || e->type == VXC_EVENT_SESSION_CLOSED;
 }
 
+/* Omits the old value or, if there is none, the value. False if the event has neither. */
+static bool shorten(struct vxc_message *m)
+{
+    struct vxc_opt_bytes *part = NULL;
+
+    if (m->kind == VXC_KIND_EVENT_CHANGE) {
+        part =
+            m->event_change.old_value.present ? &m->event_change.old_value : &m->event_change.value;
+    }
+    if (part == NULL || !part->present) {
+        return false;
+    }
+    part->present = false;
+    return true;
+}
+
+/* An event can be larger than the request that caused it, and must still be delivered. */
+static int frame_event(struct vxc_message *m, struct vxc_buffer *out)
+{
+    int rv;
+
+    do {
+        rv = vxc_message_frame(m, VXC_FRAME_EVENT, 0, out);
+    } while (rv == VXC_ETOOBIG && shorten(m));
+    return rv;
+}
+
 static int encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
                   struct vxc_buffer *out)
 {
@@ -108,6 +151,8 @@ static int encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
         rv = members_event(g, e, &m);
     } else if (e->kind == VXC_WATCH_MEMBERS) {
         members_delta(e, &m);
+    } else if (delivery->detail != VXC_DETAIL_NONE) {
+        change_event(e, delivery->detail == VXC_DETAIL_OLD_VALUE, &m);
     } else if (e->kind != 0) {
         data_event(e, &m);
     } else if (is_session_end(e)) {
@@ -119,7 +164,7 @@ static int encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
     } else {
         lock_event(e, &m);
     }
-    return rv != 0 ? rv : vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
+    return rv != 0 ? rv : frame_event(&m, out);
 }
 
 /* ---- the cache of frames ---- */
@@ -144,13 +189,19 @@ void vxc_push_trim(struct vxc_gateway *g)
     }
 }
 
-/* Events of one entry have consecutive slots; the two forms of an event are half a table apart. */
+/* Distinguishes the encodings of one event. Only map events have a detail, and they are no lists. */
+static uint8_t form_of(const struct vxc_delivery *delivery)
+{
+    return delivery->as_list ? 1 : (uint8_t)delivery->detail;
+}
+
+/* Events of one entry have consecutive slots; the forms of an event are a third of a table apart. */
 static size_t slot_of(const struct vxc_delivery *delivery)
 {
     const uint64_t first = delivery->event->index * UINT64_C(0x9e3779b97f4a7c15) >> 40;
 
     return (size_t)(first + delivery->event->ordinal +
-                    (delivery->as_list ? VXC_EVENT_FRAMES / 2 : 0)) %
+                    (uint64_t)form_of(delivery) * (VXC_EVENT_FRAMES / 3)) %
            VXC_EVENT_FRAMES;
 }
 
@@ -167,7 +218,7 @@ static int cached_frame(struct vxc_gateway *g, const struct vxc_delivery *delive
     int rv = 0;
 
     if (frame == NULL || frame->index != e->index || frame->ordinal != e->ordinal ||
-        frame->as_list != delivery->as_list || frame->version != version) {
+        frame->form != form_of(delivery) || frame->version != version) {
         if (frame == NULL || g->delivery.frame_bytes > FRAME_BYTES_MAX) {
             vxc_push_clear(g);
             g->delivery.frames = vxc_calloc(VXC_EVENT_FRAMES, sizeof *frame);
@@ -180,7 +231,7 @@ static int cached_frame(struct vxc_gateway *g, const struct vxc_delivery *delive
         vxc_buffer_clear(&frame->bytes);
         rv = encode(g, delivery, &frame->bytes);
         g->delivery.frame_bytes += frame->bytes.capacity;
-        *frame = (struct vxc_event_frame){rv == 0 ? e->index : 0, e->ordinal, delivery->as_list,
+        *frame = (struct vxc_event_frame){rv == 0 ? e->index : 0, e->ordinal, form_of(delivery),
                                           version, frame->bytes};
     }
     *bytes = vxc_buffer_slice(&frame->bytes);

@@ -268,6 +268,8 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
     case VXC_KIND_WATCH_ADD:
         return m->watch_add.kind <= VXC_WATCH_LOCK &&
                may_with(caller, false, m->watch_add.name, schema->right);
+    case VXC_KIND_WATCH_CHANGES:
+        return may_with(caller, false, m->watch_changes.map, schema->right);
     case VXC_KIND_TRANSACTION:
         return may_all(caller, m->transaction.compares, denied) &&
                may_all(caller, m->transaction.then_operations, denied) &&

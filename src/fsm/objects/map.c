@@ -32,6 +32,26 @@ static void keep_old(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
+/* Precedes the change of any row, which would invalidate the old value. */
+static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct vxc_command *command,
+                   const struct vxc_place *place)
+{
+    const struct vxc_slice none = {NULL, 0};
+
+    if (vxc_watched(fsm, VXC_WATCH_MAP, command->namespace_id, command->name)) {
+        struct vxc_event event = {
+            .type = type,
+            .kind = VXC_WATCH_MAP,
+            .name = command->name,
+            .key = command->key,
+            .value = type == VXC_EVENT_PUT ? command->value : none,
+            .old_value = place->found ? place->old.value : none,
+            .existed = type == VXC_EVENT_PUT && place->found,
+        };
+        vxc_watch_notify(fsm, command->namespace_id, &event);
+    }
+}
+
 bool vxc_map_due(const struct vxc_fsm *fsm, int64_t ttl_ms, uint64_t *due_ms)
 {
     if (ttl_ms < 0 || (uint64_t)ttl_ms > UINT64_MAX - 1 - fsm->stamp_ms) {
@@ -64,6 +84,7 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     keep_old(fsm, command, place, result);
+    notify(fsm, VXC_EVENT_PUT, command, place);
     if (place->object == NULL) {
         place->object = vxc_object_create(fsm, VXC_WATCH_MAP, command->namespace_id, command->name);
         vxc_object_row_key(place->object, &place->key);
@@ -79,7 +100,6 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
     vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
-    vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_MAP, command, command->key, command->value);
     if (due_ms != 0 && old_due_ms == 0) {
         vxc_usage_note_ttl(fsm, command->namespace_id);
     }
@@ -91,13 +111,13 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     uint64_t size = entry_size(command->key, place->old.value);
 
+    notify(fsm, why, command, place);
     if (place->old.expires_at_ms != 0 && why != VXC_EVENT_EXPIRE) {
         vxc_deadline_remove(fsm, place->old.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
                             vxc_row_key_slice(&place->key));
     }
     vxc_table_del(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&place->key));
     vxc_object_changed(fsm, place->object, -1, -(int64_t)size);
-    vxc_object_notify(fsm, why, VXC_WATCH_MAP, command, command->key, vxc_slice(NULL, 0));
 }
 
 static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -208,7 +228,8 @@ void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
     }
     command.namespace_id = place.object->header.namespace_id;
     command.name = place.object->header.name;
-    command.key = vxc_fsm_keep(fsm, place.old.key); /* the event outlives the row */
+    command.key = place.old.key;
+    place.found = true;
     remove_entry(fsm, &command, &place, VXC_EVENT_EXPIRE);
     fsm->stats.expired_rows_total++;
 }

@@ -23,9 +23,10 @@ struct vxc_feed_cursor {
     uint64_t sequence;          /* with `watch`, the key in the heap */
     uint64_t watch;
     uint64_t last;
-    uint32_t list_readers; /* of its chain when it was closed */
-    bool keyed;            /* its watch selects one key */
-    bool reads_lists;      /* counted in chain->list_readers */
+    uint32_t list_readers;        /* of its chain when it was closed */
+    enum vxc_watch_detail detail; /* of its watch */
+    bool keyed;                   /* its watch selects one key */
+    bool reads_lists;             /* counted in chain->list_readers */
     LIST_ENTRY(vxc_feed_cursor) of_idle;
 };
 
@@ -55,6 +56,11 @@ static struct vxc_feed *feed_of(const struct vxc_subscriber *subscriber)
 const struct vxc_feed_stats *vxc_feed_stats(const struct vxc_fsm *fsm)
 {
     return &fsm->watches->feed.stats;
+}
+
+void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes)
+{
+    fsm->watches->feed.old_value_bytes_max = bytes;
 }
 
 /* ---- links ---- */
@@ -211,6 +217,7 @@ void vxc_feed_attach(struct vxc_subscriber *subscriber, struct vxc_watch *watch)
 {
     watch->cursor = cursor_open(subscriber, &watch->topic->chain, watch->id);
     watch->cursor->keyed = watch->topic->object != NULL;
+    watch->cursor->detail = watch->detail;
 }
 
 void vxc_feed_detach(struct vxc_watch *watch)
@@ -407,6 +414,7 @@ struct next {
     struct vxc_event_record *record;
     uint64_t watch;
     uint32_t list_readers; /* 0: it must not be skipped */
+    enum vxc_watch_detail detail;
 };
 
 static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next *next)
@@ -419,11 +427,15 @@ static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next 
         const uint32_t readers =
             cursor->chain != NULL ? cursor->chain->list_readers : cursor->list_readers;
 
-        *next = (struct next){cursor->link->record, cursor->watch, cursor->keyed ? 0 : readers};
-        return VXC_FEED_EVENT;
+        *next = (struct next){cursor->link->record, cursor->watch, cursor->keyed ? 0 : readers,
+                              cursor->detail};
+        return next->detail == VXC_DETAIL_OLD_VALUE && next->record->event.old_value_lost
+                   ? VXC_FEED_LOST
+                   : VXC_FEED_EVENT;
     }
     status = vxc_replay_peek(cursor->replay, &next->record, &watch);
     next->watch = watch != NULL ? watch->id : 0;
+    next->detail = watch != NULL ? watch->detail : VXC_DETAIL_NONE;
     next->list_readers =
         watch != NULL && watch->topic->object == NULL ? watch->topic->chain.list_readers : 0;
     if (status == VXC_FEED_EMPTY) {
@@ -445,6 +457,7 @@ static enum vxc_feed_status pull_list(struct vxc_subscriber *subscriber,
     }
     delivery->event = &subscriber->current->event;
     delivery->as_list = true;
+    delivery->detail = VXC_DETAIL_NONE;
     return VXC_FEED_EVENT;
 }
 
@@ -485,8 +498,8 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
         advance(subscriber);
         return VXC_FEED_AGAIN;
     }
-    *delivery = (struct vxc_delivery){event, next.watch,
-                                      event->kind == VXC_WATCH_MEMBERS && !subscriber->deltas};
+    *delivery = (struct vxc_delivery){
+        event, next.watch, event->kind == VXC_WATCH_MEMBERS && !subscriber->deltas, next.detail};
     if (delivery->as_list &&
         vxc_member_list_is_superseded(subscriber->fsm, event, next.list_readers)) {
         advance(subscriber);

@@ -5,6 +5,8 @@
  *                   counter, lock        name of the object; no key
  *                   members              no name; key: only this node id
  *                   registrations        name: only this address, empty = all; no key
+ *   WATCH_CHANGES session, name, key (optional), flags WANT_OLD → number watch id
+ *                   a map watch with an enum vxc_watch_detail
  *   WATCH_REMOVE  session, a watch id → found
  *   WATCH_LIST    session (0 = of all), key cursor, b limits → value a list of watch records
  *
@@ -14,7 +16,8 @@
  * All watches are resident, indexed by what they look at (topic.h). Events: watch_notify.c.
  *
  * Rows.  session(8) watch id(8)   added index u64 | added ordinal u32 | namespace u64 | kind u8 |
- *                                 has key u8 | name | key (u32 length + bytes each)
+ *                                 has key u8 | name | key (u32 length + bytes each) |
+ *                                 detail u8 (only if it is not 0; format 5)
  */
 #include "fsm/sessions/watch_internal.h"
 
@@ -46,6 +49,7 @@ struct watch_row {
     enum vxc_watch_kind kind;
     struct vxc_slice name;
     struct vxc_slice filter; /* data == NULL: the whole object */
+    enum vxc_watch_detail detail;
 };
 
 static uint64_t resident_bytes(const struct vxc_topic *topic)
@@ -72,11 +76,14 @@ static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const str
     watch->id = id;
     watch->session = session;
     watch->added = row->added;
+    watch->detail = row->detail;
     watch->topic =
         vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
     LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
     LIST_INSERT_HEAD(&own->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
+    watch->topic->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
+    set->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
     own->address_count += is_address(watch->topic);
     set->name_bytes += resident_bytes(watch->topic);
     if (own->subscriber != NULL) {
@@ -89,6 +96,7 @@ static void mute(struct vxc_watch *watch)
     if (!watch->muted) {
         watch->muted = true;
         LIST_REMOVE(watch, of_topic);
+        watch->topic->old_value_watches -= watch->detail == VXC_DETAIL_OLD_VALUE;
         vxc_feed_detach(watch);
     }
 }
@@ -110,6 +118,7 @@ static void detach(struct vxc_fsm *fsm, struct vxc_watch *watch)
     mute(watch);
     LIST_REMOVE(watch, of_session);
     HASH_DELETE(hh, set->by_id, watch);
+    set->old_value_watches -= watch->detail == VXC_DETAIL_OLD_VALUE;
     own->address_count -= is_address(watch->topic);
     own->removals++;
     set->name_bytes -= resident_bytes(watch->topic);
@@ -137,6 +146,9 @@ static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct v
     vxc_must(vxc_buffer_put_u8(&body, row->filter.data != NULL));
     vxc_must(vxc_buffer_put_bytes(&body, row->name));
     vxc_must(vxc_buffer_put_bytes(&body, row->filter));
+    if (row->detail != VXC_DETAIL_NONE) {
+        vxc_must(vxc_buffer_put_u8(&body, (uint8_t)row->detail));
+    }
     vxc_table_put(fsm->table, VXC_DB_WATCHES, key, vxc_buffer_slice(&body), vxc_slice(NULL, 0));
     vxc_buffer_free(&body);
 }
@@ -154,6 +166,13 @@ static int row_decode(struct vxc_slice body, struct watch_row *row)
     has_filter = vxc_reader_u8(&reader);
     row->name = vxc_reader_bytes(&reader);
     row->filter = vxc_reader_bytes(&reader);
+    row->detail = VXC_DETAIL_NONE;
+    if (kind == VXC_WATCH_MAP && vxc_reader_left(&reader) == 1) {
+        row->detail = vxc_reader_u8(&reader);
+        if (row->detail != VXC_DETAIL_EXISTED && row->detail != VXC_DETAIL_OLD_VALUE) {
+            return VXC_ECORRUPT;
+        }
+    }
     if (!vxc_reader_at_end(&reader) || kind < 1 || kind > VXC_WATCH_KINDS || has_filter > 1) {
         return VXC_ECORRUPT;
     }
@@ -203,6 +222,7 @@ int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err)
     }
     fsm->stats.watches = 0;
     TAILQ_INIT(&fsm->watches->feed.ready);
+    fsm->watches->feed.old_value_bytes_max = UINT64_MAX;
     /* Events of an entry that is in the state by half are gone like those before it. */
     vxc_event_ring_init(&fsm->watches->ring, fsm->applied_index + (fsm->applied_position != 0));
     scan = vxc_table_scan_open(fsm->table, VXC_DB_WATCHES, all, all, false);
@@ -297,13 +317,14 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
 }
 
 static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result)
+                      enum vxc_watch_detail detail, struct vxc_result *result)
 {
     struct watch_row row = {.added = {fsm->index, fsm->ordinal},
                             .namespace_id = command->namespace_id,
                             .kind = (enum vxc_watch_kind)command->a,
                             .name = command->name,
-                            .filter = command->key};
+                            .filter = command->key,
+                            .detail = detail};
     const int64_t usage = vxc_usage_cost(command->name.size + command->key.size);
     const char *text = NULL;
     int rv = check_add(fsm, command, &text);
@@ -381,7 +402,13 @@ void vxc_watch_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result)
 {
     if (command->op == VXC_OP_WATCH_ADD) {
-        apply_add(fsm, command, result);
+        apply_add(fsm, command, VXC_DETAIL_NONE, result);
+    } else if (command->op == VXC_OP_WATCH_CHANGES) {
+        const bool wants_old = (command->flags & VXC_COMMAND_WANT_OLD) != 0;
+        struct vxc_command of_map = *command;
+
+        of_map.a = VXC_WATCH_MAP;
+        apply_add(fsm, &of_map, wants_old ? VXC_DETAIL_OLD_VALUE : VXC_DETAIL_EXISTED, result);
     } else if (command->op == VXC_OP_WATCH_REMOVE) {
         apply_remove(fsm, command, result);
     } else {
@@ -450,6 +477,9 @@ int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body, struct v
     vxc_json_bytes(json, "name", row.name);
     if (row.filter.data != NULL) {
         vxc_json_bytes(json, "only", row.filter);
+    }
+    if (row.detail != VXC_DETAIL_NONE) {
+        vxc_json_string(json, "detail", row.detail == VXC_DETAIL_EXISTED ? "existed" : "old_value");
     }
     return json->code;
 }

@@ -13,6 +13,7 @@ struct vxc_watch {
     uint64_t session;
     struct vxc_topic *topic;
     struct vxc_event_place added;
+    enum vxc_watch_detail detail;
     bool muted;                     /* its session is ending; it is not in topic->watches */
     struct vxc_feed_cursor *cursor; /* NULL while its session has no subscriber */
     LIST_ENTRY(vxc_watch) of_topic;
@@ -23,6 +24,7 @@ struct vxc_watch {
 /* What all subscribers share. */
 struct vxc_feed {
     struct vxc_feed_stats stats;
+    uint64_t old_value_bytes_max; /* see vxc_feed_limit_old_values() */
     TAILQ_HEAD(, vxc_subscriber) ready;
 };
 
@@ -38,6 +40,7 @@ struct vxc_watch_set {
     struct vxc_watch *by_id;
     struct vxc_topics topics;
     uint64_t name_bytes;
+    size_t old_value_watches; /* of all topics; while 0, a write needs no lookup for them */
     struct vxc_event_ring ring;
     struct vxc_history_period period;
     size_t replays; /* in progress; no event expires meanwhile */

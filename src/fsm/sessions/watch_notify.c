@@ -37,12 +37,38 @@ static void keep_data_event(struct vxc_fsm *fsm, struct vxc_event_record *record
     fsm->stats.event_ring_bytes = fsm->watches->ring.bytes;
 }
 
+/* Drops the event's old value unless a watch of its key asks for it and the backlog has space. */
+static void limit_old_value(struct vxc_fsm *fsm, struct vxc_event *event)
+{
+    const struct vxc_watch_set *set = fsm->watches;
+    const bool fits =
+        set->feed.stats.bytes + event->old_value.size <= set->feed.old_value_bytes_max;
+    bool wanted = false;
+
+    for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;
+         topic = vxc_topic_next(&set->topics, event, topic)) {
+        if (topic->old_value_watches > 0) {
+            wanted = true;
+            topic->old_value_lost_index = fits ? topic->old_value_lost_index : fsm->index;
+        }
+    }
+    event->old_value_lost = wanted && !fits;
+    if (!wanted || !fits) {
+        event->old_value = vxc_slice(NULL, 0);
+    }
+}
+
 void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_event *event)
 {
     struct vxc_watch_set *set = fsm->watches;
     struct vxc_event_record *record = NULL;
 
     event->namespace_id = namespace_id;
+    if (event->old_value.data != NULL && set->old_value_watches == 0) {
+        event->old_value = vxc_slice(NULL, 0);
+    } else if (event->old_value.data != NULL) {
+        limit_old_value(fsm, event);
+    }
     if (event->kind == VXC_WATCH_MEMBERS && fsm->format >= VXC_FORMAT_DELTAS) {
         /* Rebuilding the list of an event needs all later ones, whichever nodes are watched. */
         record = record_event(fsm, event);

@@ -92,7 +92,9 @@ static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, 
         replay->watches[replay->watch_count++] =
             (struct replay_watch){watch->topic->hash, watch->id};
         need(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
-        complete = complete && watch->topic->history.expired_index <= after;
+        complete =
+            complete && watch->topic->history.expired_index <= after &&
+            (watch->detail != VXC_DETAIL_OLD_VALUE || watch->topic->old_value_lost_index <= after);
     }
     return complete;
 }

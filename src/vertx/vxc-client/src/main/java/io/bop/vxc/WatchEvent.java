@@ -80,6 +80,7 @@ public final class WatchEvent {
     public String name() {
         switch (event.kind) {
             case EVENT_DATA:
+            case EVENT_CHANGE:
                 return event.text("name");
             case EVENT_REGISTRATIONS:
             case EVENT_REGISTRATIONS_DELTA:
@@ -91,13 +92,14 @@ public final class WatchEvent {
 
     /** Returns the key, or the value for a set; {@code null} if the event has none. */
     public byte[] key() {
-        return event.kind == Kind.EVENT_DATA ? event.bytes("key") : null;
+        return event.kind == Kind.EVENT_DATA || event.kind == Kind.EVENT_CHANGE ? event.bytes("key") : null;
     }
 
     /** Returns the new value or the node's info; {@code null} if there is none or it is too large for the event. */
     public byte[] value() {
         switch (event.kind) {
             case EVENT_DATA:
+            case EVENT_CHANGE:
                 return event.bytes("value");
             case EVENT_MEMBERS:
             case EVENT_MEMBERS_DELTA:
@@ -105,6 +107,19 @@ public final class WatchEvent {
             default:
                 return null;
         }
+    }
+
+    /** Whether a {@link Type#PUT} replaced an entry. Always false without {@link WatchTarget#withChanges}. */
+    public boolean existed() {
+        return event.kind == Kind.EVENT_CHANGE && event.truth("existed");
+    }
+
+    /**
+     * Returns the value that was replaced, was removed or expired; {@code null} if there was none, the watch did not
+     * {@linkplain WatchTarget#withChanges ask for it}, or it does not fit in one 16 MiB frame with the new value.
+     */
+    public byte[] oldValue() {
+        return event.kind == Kind.EVENT_CHANGE ? event.bytes("old_value") : null;
     }
 
     /** Returns the value of a counter or, for a node event, the epoch, which counts membership changes. */

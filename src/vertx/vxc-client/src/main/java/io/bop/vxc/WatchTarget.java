@@ -9,24 +9,33 @@ import java.util.Objects;
 /** The object to watch, which need not exist yet. Immutable. */
 public final class WatchTarget {
     private static final byte[] NO_NAME = new byte[0];
+    private static final long MAP = 1;
 
     private final long kind;
     private final byte[] name;
     private final byte[] key;
+    private final boolean changes;
+    private final boolean oldValues;
 
     private WatchTarget(long kind, byte[] name, byte[] key) {
+        this(kind, name, key, false, false);
+    }
+
+    private WatchTarget(long kind, byte[] name, byte[] key, boolean changes, boolean oldValues) {
         this.kind = kind;
         this.name = name;
         this.key = key;
+        this.changes = changes;
+        this.oldValues = oldValues;
     }
 
     public static WatchTarget map(String name) {
-        return new WatchTarget(1, utf8(name), null);
+        return new WatchTarget(MAP, utf8(name), null);
     }
 
     /** Watches one key of a map. */
     public static WatchTarget map(String name, byte[] key) {
-        return new WatchTarget(1, utf8(name), Objects.requireNonNull(key, "key"));
+        return new WatchTarget(MAP, utf8(name), Objects.requireNonNull(key, "key"));
     }
 
     public static WatchTarget set(String name) {
@@ -60,7 +69,23 @@ public final class WatchTarget {
         return new WatchTarget(7, utf8(address), null);
     }
 
+    /**
+     * Returns this map target with events that report {@link WatchEvent#existed} and, if {@code oldValues} is true,
+     * {@link WatchEvent#oldValue}. Watching it fails with {@code EUNSUPPORTED} until all servers run release 0.3.0 or
+     * later and the cluster has migrated to state format 5.
+     *
+     * @throws IllegalStateException if the target is not a map or a key of a map
+     */
+    public WatchTarget withChanges(boolean oldValues) {
+        if (kind != MAP) {
+            throw new IllegalStateException("withChanges applies only to WatchTarget.map");
+        }
+        return new WatchTarget(kind, name, key, true, oldValues);
+    }
+
     Message request() {
-        return new Message(Kind.WATCH_ADD, kind, Arguments.name(name), key == null ? null : Arguments.key(key));
+        byte[] checkedKey = key == null ? null : Arguments.key(key);
+        return changes ? new Message(Kind.WATCH_CHANGES, Arguments.name(name), checkedKey, oldValues)
+                : new Message(Kind.WATCH_ADD, kind, Arguments.name(name), checkedKey);
     }
 }

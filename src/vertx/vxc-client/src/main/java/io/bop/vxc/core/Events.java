@@ -28,6 +28,7 @@ final class Events {
                 takeLockOutcome(m, nowMs);
                 break;
             case EVENT_DATA:
+            case EVENT_CHANGE:
             case EVENT_MEMBERS:
             case EVENT_MEMBERS_DELTA:
             case EVENT_REGISTRATIONS:

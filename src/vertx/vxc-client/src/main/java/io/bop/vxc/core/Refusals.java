@@ -168,6 +168,10 @@ final class Refusals {
                     fail(p, error, text);
                 }
                 break;
+            case EKIND:
+            case EUNSUPPORTED:
+                takeUnsupported(p, error, text);
+                break;
             case ESESSION:
                 takeSessionGone(p, text);
                 break;
@@ -180,6 +184,17 @@ final class Refusals {
                 fail(p, error, text);
                 break;
         }
+    }
+
+    /** The state format never decreases, so no earlier attempt has added a watch that this primary cannot add. */
+    private void takeUnsupported(Pending p, VxcError error, String text) {
+        if (p.kind != Kind.WATCH_CHANGES) {
+            fail(p, error, text);
+            return;
+        }
+        requests.fail(p, VxcException.failed(VxcError.EUNSUPPORTED, error == VxcError.EUNSUPPORTED ? text
+                : "a watch of map changes needs release 0.3.0 or later, but the primary is older: upgrade all members"
+                        + " (see vxc status)"));
     }
 
     private void takeSessionGone(Pending p, String text) {

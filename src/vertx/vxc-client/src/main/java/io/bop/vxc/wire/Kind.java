@@ -188,6 +188,7 @@ public enum Kind {
     NODE_START(216, WRITE, "members_reply", "node_id:BYTES info:BYTES clear_map_if_first:OPT_BYTES ephemeral:ITEMS"),
     WATCH_ADD(220, WRITE, "number_reply", "kind:U8 name:BYTES key:OPT_BYTES"),
     WATCH_REMOVE(221, WRITE, "truth_reply", "watch:U64"),
+    WATCH_CHANGES(222, WRITE, "number_reply", "map:BYTES key:OPT_BYTES want_old:BOOL"),
     EVENT_DATA(230, EVENT, null,
             "index:U64 ordinal:U32 watch:U64 kind:U8 type:U8 name:BYTES key:OPT_BYTES value:OPT_BYTES number:I64 "
             + "token:U64"),
@@ -200,6 +201,9 @@ public enum Kind {
     EVENT_MEMBERS_DELTA(236, EVENT, null, "index:U64 ordinal:U32 watch:U64 type:U8 epoch:U64 node_id:BYTES info:BYTES"),
     EVENT_REGISTRATIONS_DELTA(237, EVENT, null,
             "index:U64 ordinal:U32 watch:U64 address:BYTES removed:PAIRS added:PAIRS"),
+    EVENT_CHANGE(238, EVENT, null,
+            "index:U64 ordinal:U32 watch:U64 type:U8 name:BYTES key:OPT_BYTES value:OPT_BYTES existed:BOOL "
+            + "old_value:OPT_BYTES"),
     TRANSACTION(240, WRITE, "transaction_reply", "compares:MESSAGES then_operations:MESSAGES else_operations:MESSAGES"),
     TRANSACTION_REPLY(241, REPLY, null, "index:U64 succeeded:BOOL replies:MESSAGES"),
     COMPARE(242, RECORD, null, "target:U16 operator:U8 name:BYTES key:BYTES expected:BYTES number:I64"),
