@@ -67,6 +67,7 @@ const struct kind kinds[] = {
     {VXC_KIND_LEGACY_KEYS, LEVEL_READ, SCOPE_OBJECT, false},
     {VXC_KIND_LEGACY_VALUES, LEVEL_READ, SCOPE_OBJECT, false},
     {VXC_KIND_LEGACY_ENTRIES, LEVEL_READ, SCOPE_OBJECT, false},
+    {VXC_KIND_WATCH_CHANGES, LEVEL_READ, SCOPE_OBJECT, false},
     {VXC_KIND_MAP_GET, LEVEL_READ, SCOPE_OBJECT, false},
     {VXC_KIND_MAP_CONTAINS, LEVEL_READ, SCOPE_OBJECT, false},
     {VXC_KIND_MAP_SIZE, LEVEL_READ, SCOPE_OBJECT, false},
@@ -174,11 +175,10 @@ void kinds_check_complete(struct world *world)
     for (size_t i = 0; i < count; i++) {
         const uint16_t number = schemas[i].kind;
         const bool is_peer = number >= VXC_KIND_PEER_HELLO && number <= VXC_KIND_PEER_LAST;
-        const bool is_known =
-            schemas[i].role == VXC_ROLE_EVENT
-                ? number >= VXC_KIND_EVENT_DATA && number <= VXC_KIND_EVENT_REGISTRATIONS_DELTA
-                : !vxc_message_is_request(number) ||
-                      (kind_find(number) != NULL && number < SIM_KINDS_MAX);
+        const bool is_known = schemas[i].role == VXC_ROLE_EVENT
+                                  ? number >= VXC_KIND_EVENT_DATA && number <= VXC_KIND_EVENT_CHANGE
+                                  : !vxc_message_is_request(number) ||
+                                        (kind_find(number) != NULL && number < SIM_KINDS_MAX);
 
         if (!is_peer && !is_known) {
             sim_violation(world, "access: the model does not know the kind %s: add it to %s",
@@ -211,7 +211,7 @@ bool kinds_are_covered(const struct sim_counts *counts)
             gaps += report_gap(coverage->denied[number], "a denied", name);
         }
     }
-    for (uint16_t i = VXC_KIND_EVENT_DATA; i <= VXC_KIND_EVENT_REGISTRATIONS_DELTA; i++) {
+    for (uint16_t i = VXC_KIND_EVENT_DATA; i <= VXC_KIND_EVENT_CHANGE; i++) {
         gaps += report_gap(coverage->served[i], "an", vxc_message_schema(i)->name);
     }
     for (unsigned i = 1; i <= WATCH_KINDS; i++) {

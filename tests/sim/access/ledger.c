@@ -130,8 +130,9 @@ static void note_holdings(struct access_state *access, uint64_t index, const str
 
     switch (c->op) {
     case VXC_OP_WATCH_ADD:
+    case VXC_OP_WATCH_CHANGES:
         h = hold(access, index, HOLDING_WATCH, c, (uint64_t)result->number);
-        h->watch_kind = (unsigned)c->a;
+        h->watch_kind = c->op == VXC_OP_WATCH_ADD ? (unsigned)c->a : VXC_WATCH_MAP;
         h->need.level = LEVEL_READ;
         h->need.target = watch_target(h->watch_kind, c->name);
         break;

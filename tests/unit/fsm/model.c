@@ -719,6 +719,7 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
     case VXC_OP_TOPOLOGY_SET:
     case VXC_OP_LIMIT_SET:
     case VXC_OP_WATCH_ADD:
+    case VXC_OP_WATCH_CHANGES:
     case VXC_OP_WATCH_REMOVE:
     case VXC_OP_NODE_JOIN:
     case VXC_OP_NODE_SET_INFO:

@@ -86,6 +86,7 @@ static void on_received(void *data, const struct received_event *event)
     hash_bytes(&hash, event->name.data, event->name.size);
     hash_bytes(&hash, event->key.data, event->key.size);
     hash_bytes(&hash, event->value.data, event->value.size);
+    hash_bytes(&hash, event->old_value.data, event->old_value.size);
     hash_bytes(&hash, event->view.data, event->view.size);
     node->event_hash += hash; /* sessions that are told the same thing have no order among them */
     node->event_count++;
@@ -403,6 +404,10 @@ static void fill_other(struct world *w, struct vxc_command *c)
         c->a = c->op == VXC_OP_WATCH_REMOVE ? (int64_t)roll(w, 400) : 1 + roll(w, 7);
         c->name = c->a == VXC_WATCH_MEMBERS || c->op == VXC_OP_WATCH_REMOVE ? vxc_slice(NULL, 0)
                                                                             : any_name(w);
+        if (c->op == VXC_OP_WATCH_ADD && c->a == VXC_WATCH_MAP && one_in(w, 2)) {
+            c->op = VXC_OP_WATCH_CHANGES;
+            c->flags = VXC_COMMAND_WANT_OLD;
+        }
         break;
     case 4:
         c->op = one_in(w, 4) ? VXC_OP_NODE_LEAVE : VXC_OP_NODE_JOIN;
