@@ -119,6 +119,8 @@ static bool shorten(struct vxc_message *m)
     if (m->kind == VXC_KIND_EVENT_CHANGE) {
         part =
             m->event_change.old_value.present ? &m->event_change.old_value : &m->event_change.value;
+    } else if (m->kind == VXC_KIND_EVENT_DATA) {
+        part = &m->event_data.value;
     }
     if (part == NULL || !part->present) {
         return false;

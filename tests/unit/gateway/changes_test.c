@@ -394,6 +394,32 @@ static void the_old_value_is_omitted_if_both_do_not_fit_in_a_frame(void **state)
     client_close(&old.client);
 }
 
+/* The request fits in a frame, but its event has more fields. */
+static void the_value_is_omitted_if_it_does_not_fit_beside_its_key(void **state)
+{
+    struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
+    struct world *w = *state;
+    struct watcher plain, existed;
+    struct client writer;
+
+    m.map_put.map = vxc_slice(zeros, VXC_NAME_SIZE_MAX);
+    m.map_put.key = vxc_slice(zeros, VXC_KEY_SIZE_MAX);
+    m.map_put.value = vxc_slice(zeros, VXC_VALUE_SIZE_MAX - 40);
+    watch_map(w, &plain, VXC_DETAIL_NONE, m.map_put.map, NULL);
+    watch_map(w, &existed, VXC_DETAIL_EXISTED, m.map_put.map, NULL);
+    client_open(w, &writer);
+    (void)client_send(&writer, &m);
+    world_commit(w);
+    client_expect(&writer, writer.request_id, VXC_KIND_VALUE_REPLY, &m);
+    assert_false(next_change(&existed).value.present);
+    client_expect(&plain.client, 0, VXC_KIND_EVENT_DATA, &m);
+    assert_int_equal(m.event_data.key.bytes.size, VXC_KEY_SIZE_MAX);
+    assert_false(m.event_data.value.present);
+    client_close(&writer);
+    client_close(&plain.client);
+    client_close(&existed.client);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -408,6 +434,7 @@ int main(void)
         test(an_old_value_is_kept_only_while_a_watch_of_its_key_asks),
         test(a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers),
         test(the_old_value_is_omitted_if_both_do_not_fit_in_a_frame),
+        test(the_value_is_omitted_if_it_does_not_fit_beside_its_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
