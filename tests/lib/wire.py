@@ -1,6 +1,6 @@
 """A client of the wire protocol for tests, made from src/wire/message.def alone.
 
-It shares no code with the product: what it sends and understands is what docs/reference/protocol.md says.
+It shares no code with the product: what it sends and understands is what the protocol pages in docs/ say.
 """
 import collections
 import os

@@ -2,7 +2,7 @@
  * files are what would be made:
  *
  *     generate write ROOT    writes tests/vectors/v1.txt, tests/vectors/v1-edges.txt, the marked
- *                            sections of docs/reference/protocol.md and Kind.java, and the seed corpora of
+ *                            sections of the protocol pages and Kind.java, and the seed corpora of
  *                            tests/fuzz/corpus
  *     generate check ROOT    compares (all but the corpora); 1 when a file is not current
  */
@@ -419,7 +419,9 @@ static struct file_text made_document(const char *root, const char *name, const 
 
 int main(int argc, char **argv)
 {
-    static const char manual[] = "docs/reference/protocol.md";
+    static const char *const pages[] = {"docs/reference/protocol.md",
+                                        "docs/reference/peer-protocol.md",
+                                        "docs/reference/legacy-protocol.md"};
     static const char java[] = "src/vertx/vxc-client/src/main/java/io/bop/vxc/wire/Kind.java";
     bool check = argc == 3 && strcmp(argv[1], "check") == 0;
     bool current = true;
@@ -430,7 +432,9 @@ int main(int argc, char **argv)
     }
     current &= settle(check, argv[2], "tests/vectors/v1.txt", made_by(print_vectors));
     current &= settle(check, argv[2], "tests/vectors/v1-edges.txt", made_by(print_edges));
-    current &= settle(check, argv[2], manual, made_document(argv[2], manual, "<!--"));
+    for (size_t i = 0; i < sizeof pages / sizeof pages[0]; i++) {
+        current &= settle(check, argv[2], pages[i], made_document(argv[2], pages[i], "<!--"));
+    }
     current &= settle(check, argv[2], java, made_document(argv[2], java, "    //"));
     if (!check) {
         write_corpora(argv[2]);

@@ -1,4 +1,4 @@
-/* The tables of docs/reference/protocol.md and Kind.java, from message.def, semantics.def and the
+/* The tables of the protocol pages and Kind.java, from message.def, semantics.def and the
  * X-macros of src/base. */
 #ifndef VXC_TESTS_VECTORS_TABLES_H
 #define VXC_TESTS_VECTORS_TABLES_H

@@ -1,4 +1,4 @@
-"""Only the cluster secret lets a node take part in discovery. The proofs follow docs/reference/protocol.md.
+"""Only the cluster secret lets a node take part in discovery. See docs/reference/peer-protocol.md for the proofs.
 
 usage: discover_auth.py member ENDPOINT SECRET_FILE CLUSTER_ID | responder PORT SECRET_FILE
 """

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* From the tables of docs/reference/protocol.md and docs/operators/security.md. */
+/* From the tables of the protocol pages and docs/operators/security.md. */
 const struct kind kinds[] = {
     {VXC_KIND_HELLO, LEVEL_NONE, SCOPE_NONE, false},
     {VXC_KIND_PING, LEVEL_NONE, SCOPE_NONE, false},
