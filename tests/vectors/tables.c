@@ -33,18 +33,18 @@ static struct semantics semantics_of(uint16_t kind)
     }
 }
 
-/* The first vector of a kind is the one that the table names. */
-static const char *vector_of(uint16_t kind)
+/* The pages promise a vector with the name of each message. */
+static const char *checked_name(const struct vxc_message_schema *schema)
 {
     size_t count;
     const struct vector *all = vectors(&count);
 
     for (size_t i = 0; i < count; i++) {
-        if (all[i].message.kind == kind) {
-            return all[i].name;
+        if (all[i].message.kind == schema->kind && strcmp(all[i].name, schema->name) == 0) {
+            return schema->name;
         }
     }
-    fprintf(stderr, "tables: kind %u has no vector in cases.c\n", kind);
+    fprintf(stderr, "tables: cases.c has no vector named %s\n", schema->name);
     exit(2);
 }
 
@@ -82,18 +82,17 @@ static void print_requests(FILE *out, enum protocol protocol)
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
 
     fputs("| kind | message | permission | fields | description | response | errors | if the "
-          "response exceeds a frame | vector |\n|---|---|---|---|---|---|---|---|---|\n",
+          "response exceeds a frame |\n|---|---|---|---|---|---|---|---|\n",
           out);
     for (size_t i = 0; i < count; i++) {
         struct semantics s = semantics_of(all[i].kind);
         if (!vxc_message_is_request(all[i].kind) || protocol_of(&all[i]) != protocol) {
             continue;
         }
-        fprintf(out, "| %u | %s | %s | ", all[i].kind, all[i].name, right_of(&all[i]));
+        fprintf(out, "| %u | %s | %s | ", all[i].kind, checked_name(&all[i]), right_of(&all[i]));
         text_field_types(out, &all[i]);
-        fprintf(out, " | %s | %u %s: %s | %s | %s | %s |\n", s.effect, all[i].reply,
-                vxc_message_schema(all[i].reply)->name, s.reply, s.error, s.too_big,
-                vector_of(all[i].kind));
+        fprintf(out, " | %s | %u %s: %s | %s | %s |\n", s.effect, all[i].reply,
+                vxc_message_schema(all[i].reply)->name, s.reply, s.error, s.too_big);
     }
 }
 
@@ -102,14 +101,14 @@ static void print_others(FILE *out, enum vxc_message_role role, enum protocol pr
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
 
-    fputs("| kind | message | fields | description | vector |\n|---|---|---|---|---|\n", out);
+    fputs("| kind | message | fields | description |\n|---|---|---|---|\n", out);
     for (size_t i = 0; i < count; i++) {
         if (all[i].role != role || protocol_of(&all[i]) != protocol) {
             continue;
         }
-        fprintf(out, "| %u | %s | ", all[i].kind, all[i].name);
+        fprintf(out, "| %u | %s | ", all[i].kind, checked_name(&all[i]));
         text_field_types(out, &all[i]);
-        fprintf(out, " | %s | %s |\n", semantics_of(all[i].kind).effect, vector_of(all[i].kind));
+        fprintf(out, " | %s |\n", semantics_of(all[i].kind).effect);
     }
 }
 
