@@ -32,6 +32,10 @@ static const struct {
     {"i-accept-plaintext-on", "addresses other than loopback"},
     {"admin", "the admin port"},
     {"backup", "scheduled backups"},
+    {"backup-every", "scheduled backups"},
+    {"backup-keep", "scheduled backups"},
+    {"backup-keep-daily", "scheduled backups"},
+    {"backup-keep-weekly", "scheduled backups"},
 };
 
 /* ---- options ---- */
