@@ -67,22 +67,28 @@ struct vxc_event {
     enum vxc_watch_kind kind; /* of what is watched; 0 for events to the session itself */
     uint64_t index;           /* log index; events are ordered by (index, ordinal) */
     uint32_t ordinal;         /* within the index */
-    uint32_t count;           /* members, or registrations of the address, after it; format 2 */
-    uint64_t namespace_id;    /* of what is watched */
-    uint64_t session;         /* recipient of an event to the session itself */
-    uint64_t join_order;      /* of a node that left; format 2 */
-    uint64_t ticket;          /* of the acquire that this answers */
+    union {
+        uint32_t count;          /* members, or registrations of the address, after it; format 2 */
+        struct {                 /* of a map entry */
+            bool existed;        /* a put replaced it */
+            bool old_value_lost; /* a watch asks for it, but the backlog was too large */
+        };
+    };
+    uint64_t namespace_id; /* of what is watched */
+    uint64_t session;      /* recipient of an event to the session itself */
+    uint64_t join_order;   /* of a node that left; format 2 */
+    uint64_t ticket;       /* of the acquire that this answers */
     uint64_t token;
     int64_t number; /* counter value; membership epoch */
     struct vxc_slice name;
     struct vxc_slice key;
     struct vxc_slice value; /* data == NULL: none */
-    /* Format 1 only; see vxc_fsm_event_view(). An encoded list: node ids in join order, or pairs
-     * (node id, seq u64 + data). */
-    struct vxc_slice view;
-    struct vxc_slice old_value; /* of a map entry, if a watch asks for it; data == NULL: none */
-    bool existed;               /* a put replaced a map entry */
-    bool old_value_lost;        /* a watch asks for it, but the backlog was too large */
+    union {
+        /* Members and registrations in format 1; see vxc_fsm_event_view(). An encoded list: node
+         * ids in join order, or pairs (node id, seq u64 + data). */
+        struct vxc_slice view;
+        struct vxc_slice old_value; /* of a map entry, if a watch asks for it; data == NULL: none */
+    };
 };
 
 struct vxc_fsm_hooks {

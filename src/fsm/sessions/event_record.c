@@ -18,7 +18,7 @@ static uint8_t *take_in(struct vxc_slice *part, uint8_t *at)
 struct vxc_event_record *vxc_event_record_create(const struct vxc_event *event)
 {
     const size_t size = sizeof(struct vxc_event_record) + event->name.size + event->key.size +
-                        event->value.size + event->old_value.size + event->view.size;
+                        event->value.size + event->view.size;
     struct vxc_event_record *record = vxc_must_realloc(NULL, 1, size);
     uint8_t *at = record->bytes;
 
@@ -29,8 +29,7 @@ struct vxc_event_record *vxc_event_record_create(const struct vxc_event *event)
     at = take_in(&record->event.name, at);
     at = take_in(&record->event.key, at);
     at = take_in(&record->event.value, at);
-    at = take_in(&record->event.old_value, at);
-    (void)take_in(&record->event.view, at); /* the last part */
+    (void)take_in(&record->event.view, at); /* the last part; also old_value */
     return record;
 }
 

@@ -64,9 +64,9 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
     struct vxc_event_record *record = NULL;
 
     event->namespace_id = namespace_id;
-    if (event->old_value.data != NULL && set->old_value_watches == 0) {
+    if (event->kind == VXC_WATCH_MAP && set->old_value_watches == 0) {
         event->old_value = vxc_slice(NULL, 0);
-    } else if (event->old_value.data != NULL) {
+    } else if (event->kind == VXC_WATCH_MAP && event->old_value.data != NULL) {
         limit_old_value(fsm, event);
     }
     if (event->kind == VXC_WATCH_MEMBERS && fsm->format >= VXC_FORMAT_DELTAS) {

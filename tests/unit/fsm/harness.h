@@ -52,7 +52,6 @@ static inline void harness_on_received(void *data, const struct received_event *
     copy->name = harness_copy(event->name);
     copy->key = harness_copy(event->key);
     copy->value = harness_copy(event->value);
-    copy->old_value = vxc_slice(NULL, 0); /* not kept */
     copy->view = harness_copy(event->view);
 }
 

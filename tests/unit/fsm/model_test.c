@@ -86,7 +86,6 @@ static void on_received(void *data, const struct received_event *event)
     hash_bytes(&hash, event->name.data, event->name.size);
     hash_bytes(&hash, event->key.data, event->key.size);
     hash_bytes(&hash, event->value.data, event->value.size);
-    hash_bytes(&hash, event->old_value.data, event->old_value.size);
     hash_bytes(&hash, event->view.data, event->view.size);
     node->event_hash += hash; /* sessions that are told the same thing have no order among them */
     node->event_count++;

@@ -23,7 +23,6 @@ static void give(struct vxc_fsm *fsm, const struct vxc_event *e, const struct vx
         .name = e->name,
         .key = e->key,
         .value = e->value,
-        .old_value = e->old_value,
         .view = has_view ? vxc_fsm_event_view(fsm, e, &view) : e->view,
         .is_delta = has_view && e->view.data == NULL,
     };

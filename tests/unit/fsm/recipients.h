@@ -15,9 +15,9 @@ struct received_event {
     uint64_t ticket;
     uint64_t token;
     int64_t number;
-    struct vxc_slice name, key, value, old_value; /* as in struct vxc_event */
-    struct vxc_slice view;                        /* from vxc_fsm_event_view() */
-    bool is_delta;                                /* the state machine recorded no list */
+    struct vxc_slice name, key, value; /* as in struct vxc_event */
+    struct vxc_slice view;             /* from vxc_fsm_event_view(), or the old value */
+    bool is_delta;                     /* the state machine recorded no list */
 };
 
 typedef void recipient_cb(void *data, const struct received_event *event);
