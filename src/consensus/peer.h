@@ -26,7 +26,7 @@ enum vxc_peer_message_type {
     VXC_PEER_LOG = 13,      /* `engine` is an append, with the term of the sender's last entry */
 };
 
-/* docs/reference/peer-protocol.md describes the fields of these. UINT64_MAX stands for an absent one. */
+/* docs/reference/peer-protocol.md describes these fields. UINT64_MAX means absent. */
 struct vxc_peer_lag {
     uint64_t term, nonce, asked_ms, confirmed_ms;
     uint32_t round_trip_ms;

@@ -191,13 +191,13 @@ void vxc_push_trim(struct vxc_gateway *g)
     }
 }
 
-/* Distinguishes the encodings of one event. Only map events have a detail, and they are no lists. */
+/* Distinguishes the encodings of one event. An event with a detail is never a list. */
 static uint8_t form_of(const struct vxc_delivery *delivery)
 {
     return delivery->as_list ? 1 : (uint8_t)delivery->detail;
 }
 
-/* Events of one entry have consecutive slots; the forms of an event are a third of a table apart. */
+/* Events of one entry have consecutive slots; an event's forms are a third of a table apart. */
 static size_t slot_of(const struct vxc_delivery *delivery)
 {
     const uint64_t first = delivery->event->index * UINT64_C(0x9e3779b97f4a7c15) >> 40;
