@@ -1,5 +1,5 @@
-/* Runs a node in the program's event loop and sends it frames (docs/reference/protocol.md) over an in-process
- * connection, as a custom transport would.
+/* Runs a node in the program's event loop and sends it frames (docs/reference/protocol.md) over an
+ * in-process connection, as a custom transport would.
  *
  * Usage: node_process DIR */
 #include <vxc/node.h>

@@ -206,7 +206,8 @@ enum vxc_operation {
      * node, which must be in that site, and is never retried or redirected. Use a client with one
      * endpoint, vxc_client_stay(), no session, and a timeout above four election timeouts. */
     VXC_CALL_SITE_FAILOVER = 278,
-    /* Users. Each list starts with its length as a little-endian u32 (docs/reference/protocol.md). */
+    /* Users. Each list starts with its length as a little-endian u32
+     * (docs/reference/protocol.md). */
     VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
     VXC_CALL_USER_SET = 283,    /* name, id: flags, key: grants, value: tokens, expected:
                                   certificates, expected_number: if_index → found: created */

@@ -1,9 +1,9 @@
 /* Error codes and error messages.
  *
  * A function that can fail returns 0 or a negative VXC_E… code. The numbers are those of the wire
- * protocol (docs/reference/protocol.md) and never change meaning. The accompanying message gives the context
- * and the cause. It is meant for people and may change between releases, so do not parse it.
- * docs/reference/events.md and `vxc explain` describe each code and its remedy.
+ * protocol (docs/reference/protocol.md) and never change meaning. The accompanying message gives
+ * the context and the cause. It is meant for people and may change between releases, so do not
+ * parse it. docs/reference/events.md and `vxc explain` describe each code and its remedy.
  */
 #ifndef VXC_ERROR_H
 #define VXC_ERROR_H

@@ -71,10 +71,10 @@ struct vxc_reply;
 
 /* ---- configuration ---- */
 
-/* Holds every option of vxcd (docs/operators/configuration.md), with the same names, syntax, limits and
- * defaults. Each call that sets or reads options overrides earlier calls. A call that fails changes
- * nothing; with VXC_EINVAL, the message names the source, the value and what was expected. Values
- * are copied. A configuration must not be used by two threads concurrently. */
+/* Holds every option of vxcd (docs/operators/configuration.md), with the same names, syntax, limits
+ * and defaults. Each call that sets or reads options overrides earlier calls. A call that fails
+ * changes nothing; with VXC_EINVAL, the message names the source, the value and what was expected.
+ * Values are copied. A configuration must not be used by two threads concurrently. */
 struct vxc_config;
 
 /* Allocates a configuration with the default values. Errors: VXC_ENOMEM. */
@@ -272,9 +272,9 @@ int vxc_node_call_within(struct vxc_node *node, const struct vxc_request *reques
 
 /* ---- connections without a socket ---- */
 
-/* An in-process connection that uses the protocol of docs/reference/protocol.md, either directly or through a
- * custom transport. Sessions, leases, ordering and limits are the same as on a socket, except that
- * there is no deadline for the first frame. */
+/* An in-process connection that uses the protocol of docs/reference/protocol.md, either directly or
+ * through a custom transport. Sessions, leases, ordering and limits are the same as on a socket,
+ * except that there is no deadline for the first frame. */
 struct vxc_connection;
 
 struct vxc_connection_options {
@@ -387,10 +387,10 @@ int vxc_node_stats(struct vxc_node *node, struct vxc_node_stats *stats, size_t s
 
 /* ---- readiness and metrics ---- */
 
-/* These functions provide vxcd's /readyz and /metrics (docs/operators/monitoring.md) for the program's own
- * HTTP server. They are thread-safe however the node is driven. Threads other than the driver
- * thread wait for at most 1 s, even if the event loop hangs or is not dispatched, and may get
- * values that are up to 200 ms old. */
+/* These functions provide vxcd's /readyz and /metrics (docs/operators/monitoring.md) for the
+ * program's own HTTP server. They are thread-safe however the node is driven. Threads other than
+ * the driver thread wait for at most 1 s, even if the event loop hangs or is not dispatched, and
+ * may get values that are up to 200 ms old. */
 
 /* Returns 0 if the node is ready for clients. Otherwise the message gives the reason: VXC_EBUSY (a
  * readiness check fails), VXC_ETIMEOUT (the event loop is unresponsive, so the node is not live

@@ -2,10 +2,10 @@
  * back.
  *
  * A schema is an array of (name, type, offset); the functions below walk it. Values are
- * little-endian and stand one after the other without tags; docs/reference/protocol.md has the encoding of
- * each type. Decoding is the first thing that touches bytes of strangers: every length is compared
- * with what is left before it is used, every count with the least that so many items take, and
- * nothing is allocated.
+ * little-endian and stand one after the other without tags; docs/reference/protocol.md has the
+ * encoding of each type. Decoding is the first thing that touches bytes of strangers: every length
+ * is compared with what is left before it is used, every count with the least that so many items
+ * take, and nothing is allocated.
  */
 #ifndef VXC_WIRE_CODEC_H
 #define VXC_WIRE_CODEC_H

@@ -1,5 +1,5 @@
-/* Image files: a whole state in one file (docs/reference/format.md). `vxc snapshot` saves, checks, shows and
- * restores them, and a node sends one to a member that is far behind.
+/* Image files: a whole state in one file (docs/reference/format.md). `vxc snapshot` saves, checks,
+ * shows and restores them, and a node sends one to a member that is far behind.
  *
  * An image is a compact copy of the LMDB environment at one commit, cut into chunks that carry
  * their own CRC and are compressed each by itself. The header says whose state it is and at which

@@ -1,4 +1,5 @@
-/* Recovery: what is on disk → what the log holds. The rules are written down in docs/reference/format.md.
+/* Recovery: what is on disk → what the log holds. The rules are written down in
+ * docs/reference/format.md.
  *
  * Units are read in order of segment and place; each must carry the next sequence. The first place
  * where the next unit is not found is the end of the log, or a hole. Whatever lies behind it is

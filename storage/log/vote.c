@@ -12,8 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* One copy on disk (little-endian; docs/reference/format.md). The CRC covers all that follows it and stands
- * at the same place in every version, so that it can be checked before the version is believed. */
+/* One copy on disk (little-endian; docs/reference/format.md). The CRC covers all that follows it
+ * and stands at the same place in every version, so that it can be checked before the version is
+ * believed. */
 enum {
     AT_MAGIC = 0,       /* 8 bytes */
     AT_CRC = 8,         /* u32 over bytes 12–63 */

@@ -7,8 +7,8 @@
  * work.
  *
  * Every value begins with the row checksum (XXH3-64 of database, row key and the rest of the
- * value), put and checked by storage/; what follows is the business of src/fsm (docs/reference/format.md,
- * "State rows").
+ * value), put and checked by storage/; what follows is the business of src/fsm
+ * (docs/reference/format.md, "State rows").
  */
 #ifndef VXC_STORAGE_STATE_ROW_H
 #define VXC_STORAGE_STATE_ROW_H

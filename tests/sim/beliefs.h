@@ -1,4 +1,5 @@
-/* Compares what clients tell their applications with the history: rules 1 and 3 of docs/reference/leases.md.
+/* Compares what clients tell their applications with the history: rules 1 and 3 of
+ * docs/reference/leases.md.
  *
  * A client may consider a lock held only while the applied history grants it to its session, with
  * the same token. The history has one holder per lock, so this implies mutual exclusion. A belief

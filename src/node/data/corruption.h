@@ -1,7 +1,8 @@
 /* The corruption that a node has detected in its data directory.
  *
  * Most corruption is found at startup, before anything can scrape a metric, or stops the process.
- * The counters are therefore kept in DIR/corruption (docs/reference/format.md) and survive restarts. */
+ * The counters are therefore kept in DIR/corruption (docs/reference/format.md) and survive
+ * restarts. */
 #ifndef VXC_NODE_DATA_CORRUPTION_H
 #define VXC_NODE_DATA_CORRUPTION_H
 

@@ -1,5 +1,5 @@
-/* The status of a node in Prometheus' text format. docs/operators/monitoring.md has them all, and what to do
- * about them; tests/integration/node/admin.sh compares. */
+/* The status of a node in Prometheus' text format. docs/operators/monitoring.md has them all, and
+ * what to do about them; tests/integration/node/admin.sh compares. */
 #ifndef VXC_NODE_MONITOR_METRICS_H
 #define VXC_NODE_MONITOR_METRICS_H
 

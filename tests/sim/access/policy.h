@@ -1,7 +1,7 @@
 /* The model of access control: what a credential permits at each log index.
  *
- * It follows docs/operators/security.md and shares no code with src/gateway. Its world is small: a few
- * namespaces, object names, users and certificates, chosen so that they overlap.
+ * It follows docs/operators/security.md and shares no code with src/gateway. Its world is small: a
+ * few namespaces, object names, users and certificates, chosen so that they overlap.
  *
  * A question is about a window of the log: the state after entry `first`, and every state that a
  * command up to the end of entry `last` produced.

@@ -286,7 +286,8 @@ static bool is_transient(int64_t code)
            code == VXC_EUNKNOWN || code == VXC_ENOSPC || code == VXC_ETIMEOUT || code == VXC_ELIMIT;
 }
 
-/* A legacy error has no code. A denial ends with the name of the request (docs/operators/security.md). */
+/* A legacy error has no code. A denial ends with the name of the request
+ * (docs/operators/security.md). */
 static bool is_legacy_denial(const struct request *r, struct vxc_slice text)
 {
     char name[64];

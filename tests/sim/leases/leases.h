@@ -1,9 +1,9 @@
 /* The leases workload: a light load on clients with the default timeouts and grace periods, and
  * fault episodes with a full recovery between them.
  *
- * It checks rule 2 of docs/reference/leases.md. A client keeps its session through a tolerated fault that is
- * shorter than half its timeout, and is in doubt only if the other side closed a connection. Longer
- * and overlapping faults exercise rules 1 and 3, which beliefs.h checks. */
+ * It checks rule 2 of docs/reference/leases.md. A client keeps its session through a tolerated
+ * fault that is shorter than half its timeout, and is in doubt only if the other side closed a
+ * connection. Longer and overlapping faults exercise rules 1 and 3, which beliefs.h checks. */
 #ifndef VXC_TESTS_SIM_LEASES_LEASES_H
 #define VXC_TESTS_SIM_LEASES_LEASES_H
 

@@ -1,5 +1,5 @@
-/* The metrics of a node that has everything stand in docs/operators/monitoring.md, word by word, and no
- * others do. */
+/* The metrics of a node that has everything stand in docs/operators/monitoring.md, word by word,
+ * and no others do. */
 #include "base/site.h"
 #include "node/monitor/metrics.h"
 

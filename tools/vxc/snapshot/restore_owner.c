@@ -1,5 +1,6 @@
 /* The account that will run the restored node. No option of vxcd names it, so root infers it from
- * the files that only this account can use. docs/operators/backup.md lists the rules in the same order. */
+ * the files that only this account can use. docs/operators/backup.md lists the rules in the same
+ * order. */
 #include "tools/vxc/snapshot/restore_target.h"
 
 #include "tools/vxc/text/text.h"
