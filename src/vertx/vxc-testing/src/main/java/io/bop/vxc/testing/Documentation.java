@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 
 /** The code that documents show. A line "From [NAME](PATH):" before a block says where it stands. */
 public final class Documentation {
-    private static final Pattern SOURCE = Pattern.compile("^From \\[.*\\]\\((?:\\.\\./)?(.*)\\):$");
+    private static final Pattern SOURCE = Pattern.compile("^From \\[.*\\]\\((?:\\.\\./)*(.*)\\):$");
 
     private Documentation() {
     }
