@@ -4,7 +4,7 @@
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 export PATH=${VXC_BIN:-$root/build/release}:$PATH
 vxc explain -o json | python3 -c "$(cat <<'END'
-import json, pathlib, re, sys
+import json, os, pathlib, re, sys
 
 root = pathlib.Path(sys.argv[1])
 writes = sys.argv[2:] == ["write"]
@@ -22,9 +22,9 @@ def check(truth, what):
 def linked(text):  # 'docs/operators/recovery.md, "No primary"' → a link
     def link(match):
         page, heading = match.groups()
-        return f"[{heading}]({page}#{heading.lower().replace(' ', '-')})"
+        return f"[{heading}]({os.path.relpath(page, 'docs/reference')}#{heading.lower().replace(' ', '-')})"
 
-    return re.sub(r'docs/(\w+\.md), "([^"]+)"', link, text or "").replace("|", r"\|")
+    return re.sub(r'(docs/[\w/-]+\.md), "([^"]+)"', link, text or "").replace("|", r"\|")
 
 
 def table(heads, lines):

@@ -49,14 +49,15 @@ absent = [term for term in TERMS if not any(term.lower() in head for head in tit
 print("\n".join(["not ok common search terms have a section", *absent]) if absent
       else "ok common search terms have a section")
 
+SOURCES = (".c", ".h", ".def", ".yml", ".yaml", ".js", ".java", ".xml", ".sh", ".conf")
 stale = []
 for source in (path for folder in ("include", "src", "storage", "tools") for path in (root / folder).glob("**/*")
-               if path.suffix in (".c", ".h", ".def", ".yml", ".js")):
+               if path.suffix in SOURCES and "target" not in path.parts):
     joined = re.sub(r'"\s*\n\s*"|(?<= )\s*\* ', "", re.sub(r"\n(?=\s*\* )", " ", source.read_text())).replace("\\", "")
-    for page, head in re.findall(r'(docs/[\w/-]+\.md), "([A-Z][^"\n]*)"', joined):
-        if slug(head) not in anchors(root / page):
+    for page, head in re.findall(r'(docs/[\w/-]+\.md)(?:, "([A-Z][^"\n]*)")?', joined):
+        if not (root / page).exists() or head and slug(head) not in anchors(root / page):
             stale.append(f"{source.relative_to(root)}: {page}: {head}")
-print("\n".join(["not ok sections named in the source exist", *stale]) if stale
-      else "ok sections named in the source exist")
+print("\n".join(["not ok pages and sections named in the source exist", *stale]) if stale
+      else "ok pages and sections named in the source exist")
 sys.exit(bool(bad or wrong or absent or stale))
 END

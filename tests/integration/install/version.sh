@@ -11,5 +11,5 @@ equal 'vxc reports the version' "$reported" "$(vxc version -o json | jq -r .vxc)
 equal 'the changelog starts with the version' "## $version" "$(grep -m 1 '^## ' docs/changelog.md)"
 equal "the manual's Maven coordinates have the version" "$version" \
     "$(grep -ohP '(io\.bop:[\w-]+:|<version>|vxc-cli-)\K\d+\.\d+\.\d+' README.md \
-        docs/{install,java,kubernetes,vertx}.md | sort -u)"
+        docs/{operators,developers}/*.md | sort -u)"
 finish

@@ -31,8 +31,9 @@ alerts = set(re.findall(r"alert: (\w+)", rules))
 known = set(re.findall(r"(?m)^\| `((?:vxc|process)_\w+)`", page))
 expressions = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
 same("each alert is in the runbook", alerts, set(re.findall(r"(?m)^\| `(VertxCluster\w+)`", runbook)))
-same("alerts refer to sections that exist",
-     set(re.findall(r"docs/recovery\.md, ([\w ]+)", rules)) - set(re.findall(r"(?m)^#+ (.+)", recovery)), set())
+sections = set(re.findall(r"docs/operators/recovery\.md, ([\w ]+)", rules))
+assert sections, "the pattern no longer matches the references in alerts.yml"
+same("alerts refer to sections that exist", sections - set(re.findall(r"(?m)^#+ (.+)", recovery)), set())
 for state, samples in (("firing", "value: 1"), ("at rest", r"exp_samples: \[\]")):
     tested = {name for name in alerts if re.search(f'alertname="{name}".*{samples}', tests)}
     same(f"each alert is tested {state}", alerts, tested)
