@@ -13,6 +13,10 @@ A comment before a block, which readers do not see, says what is special about i
     <!-- example run by PATH -->           that test runs it, and has its commands word by word
     <!-- example after: COMMANDS -->       what a reader has already, such as a file or a node; one a line
     <!-- example afresh -->                begins in an empty folder, without nodes
+    <!-- example varies -->                on an exact page: numbers and the order of the lines may differ
+
+On a page with the comment <!-- examples are exact -->, a command must print exactly the lines that follow it, or
+nothing if there are none. Only "…" and the amount of white space are free, and background jobs must be silent.
 
 A page with the comment <!-- examples run by PATH --> is skipped: that test reads and runs all of its blocks.
 """
@@ -26,7 +30,7 @@ import sys
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Iterator
+from typing import Callable, Iterator
 
 PATIENCE_S = 120.0  # for one command
 READY_S = 60.0  # for a node, and for a primary
@@ -34,6 +38,8 @@ NO_PRIMARY = 3  # status of vxc
 LANGUAGES = ("console", "sh", "bash", "shell")
 MARK = re.compile(r"<!-- example (.*?) -->", re.DOTALL)
 OWN_TEST = re.compile(r"<!-- examples run by (\S+) -->")
+EXACT = "<!-- examples are exact -->"
+JOB_NOTICE = re.compile(r".*: line \d+: +\d+ Killed .*")  # from bash, during whichever command runs next
 STARTED = "ready in|discovery waiting"  # a founder is ready only once the later commands have started the others
 NODE = re.compile(r"(?:\S*/)?vxcd [^;|&]*--data [^;|&]*?(&)?\s*(?:#.*)?")
 FENCE = re.compile(r"^( *)```(\S*).*$")
@@ -99,12 +105,30 @@ def blocks_of(page: Path, name: str) -> Iterator[Block]:
 def shape(line: str) -> str:
     """The line without what is another one each time."""
     line = re.sub(r"\b(?=[0-9a-f]*\d)[0-9a-f]{8,}\b", "#", line)
-    return " ".join(re.sub(r"\d+", "#", line).split())
+    return words(re.sub(r"\d+", "#", line))
 
 
-def matches(shown: str, printed: str) -> bool:
-    parts = [re.escape(shape(part)) for part in shown.split("…")]
-    return re.fullmatch(r"\s*.*\s*".join(parts), shape(printed)) is not None
+def words(line: str) -> str:
+    return " ".join(line.split())
+
+
+def matches(shown: str, printed: str, normalize: Callable[[str], str] = shape) -> bool:
+    parts = [re.escape(normalize(part)) for part in shown.split("…")]
+    return re.fullmatch(r"\s*.*\s*".join(parts), normalize(printed)) is not None
+
+
+def both(shown: list[str], printed: list[str]) -> str:
+    return "\n".join(["the page shows:", *shown, "it prints:", *printed])
+
+
+def exact_difference(shown: list[str], printed: list[str], varies: bool) -> str | None:
+    """None when the page is right."""
+    printed = [line for line in printed if not JOB_NOTICE.fullmatch(line)]
+    if varies:
+        same = sorted(map(shape, shown)) == sorted(map(shape, printed))
+    else:
+        same = len(shown) == len(printed) and all(matches(*pair, words) for pair in zip(shown, printed))
+    return None if same else both(shown, printed)
 
 
 def difference(shown: list[str], printed: list[str], goes_on: bool) -> str | None:
@@ -117,7 +141,7 @@ def difference(shown: list[str], printed: list[str], goes_on: bool) -> str | Non
         shown = shown[1:]  # a terminal has the names of the columns, a pipe has not
     if len(shown) == len(printed) and all(map(matches, shown, printed)):
         return None
-    return "\n".join(["the page shows:", *shown, "it prints:", *printed])
+    return both(shown, printed)
 
 
 # ---- a shell, as a reader has one ----
@@ -137,6 +161,7 @@ class Shell:
         self.say(f"exec {{status}}>&{child_status} {child_status}>&-")
         os.close(child_status)
         self.others: list[subprocess.Popen[bytes]] = []
+        self.seen: dict[Path, bytes] = {}  # what each command had printed when it returned
 
     def say(self, line: str) -> None:
         assert self.process.stdin is not None
@@ -159,7 +184,13 @@ class Shell:
             self.wait_ready(output)
             if not re.search(STARTED, output.read_text()):
                 status = 1
-        return status, output.read_text(errors="replace").splitlines(), node is not None
+        self.seen[output] = output.read_bytes()
+        return status, self.seen[output].decode(errors="replace").splitlines(), node is not None
+
+    def late_output(self) -> list[str]:
+        """From background jobs; a reader gets it between the output of later commands."""
+        return [line for output, seen in self.seen.items()
+                for line in output.read_bytes()[len(seen):].decode(errors="replace").splitlines()]
 
     def wait(self, start: Path | None) -> int | None:
         """`start`: what is printed there is a command for another machine, to be started meanwhile."""
@@ -217,7 +248,7 @@ def run_until_there_is_a_primary(command: Command, shell: Shell) -> tuple[int | 
     return result
 
 
-def run_block(block: Block, shell: Shell) -> list[str]:
+def run_block(block: Block, shell: Shell, exact: bool = False) -> list[str]:
     wrong = []
     after = (block.mark("after:") or "").replace("\\\n", "").splitlines()
     for command in [*(Command(block.line, line.strip()) for line in after if line), *block.commands]:
@@ -226,15 +257,18 @@ def run_block(block: Block, shell: Shell) -> list[str]:
         may_fail = bool(messages) and messages[-1].startswith("vxc: ")
         if status is None:
             return [*wrong, f"{block.page}:{command.line}: does not end: {command.text}", *printed[-5:]]
+        other = (exact_difference(command.prints, printed, block.mark("varies") is not None) if exact
+                 else difference(command.prints, printed, goes_on))
         if status != 0 and not may_fail:
             wrong += [f"{block.page}:{command.line}: status {status}: {command.text}", *printed[-5:]]
-        elif (other := difference(command.prints, printed, goes_on)) is not None:
+        elif other is not None:
             wrong += [f"{block.page}:{command.line}: {command.text}", *other.splitlines()]
     return wrong
 
 
 def run_page(name: str, repository: Path, work: Path) -> list[str]:
-    if own := OWN_TEST.search((repository / name).read_text()):
+    text = (repository / name).read_text()
+    if own := OWN_TEST.search(text):
         test = repository / own[1]
         return [] if test.exists() and name in test.read_text() else [f"{own[1]} does not run {name}"]
     programs = Path(os.environ["VXC_BIN"]).resolve()
@@ -253,8 +287,10 @@ def run_page(name: str, repository: Path, work: Path) -> list[str]:
         if shell is None:
             place = f"{Path(name).stem}-{number}"
             shell = Shell(work / place, work / f"{place}.notes", programs)
-        wrong += run_block(block, shell)
+        wrong += run_block(block, shell, EXACT in text)
     if shell is not None:
+        if EXACT in text:
+            wrong += [f"{name}: a background job prints: {line}" for line in shell.late_output()]
         shell.end()
     return wrong
 
