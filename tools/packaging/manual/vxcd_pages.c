@@ -97,10 +97,10 @@ static void write_file(const struct roff *r)
     roff_example(page, "data = /var/lib/vertx-cluster\n"
                        "host = 10.0.0.1\n"
                        "port = 7400\n"
-                       "node-id = 1\n"
                        "tls = /etc/vertx-cluster/tls\n"
                        "secret-file = /etc/vertx-cluster/secret\n"
-                       "initial-cluster = 1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400");
+                       "discover = 10.0.0.1,10.0.0.2,10.0.0.3\n"
+                       "expect = 3");
     roff_see(page, others);
     roff_close(page);
 }
