@@ -27,8 +27,7 @@ PAGE = "docs/operators/security.md"
 HANG_S = 60
 REPOSITORY, WORK = Path(sys.argv[1]), Path(sys.argv[2])
 ENDPOINTS = "10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400"
-LIST = "1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400"
-FIRST_NODE = re.compile(r"(--node-id |--(?:host|admin|i-accept-plaintext-on) 10\.0\.0\.)1\b")
+FIRST_NODE = re.compile(r"(--(?:host|admin|i-accept-plaintext-on) 10\.0\.0\.)1\b")
 STABLE = "export VERTX_CLUSTER_ELECTION_TIMEOUT=2s VERTX_CLUSTER_HEARTBEAT=100ms"  # no election on a busy machine
 running = []  # machines and applications, to stop at the end
 application_numbers = itertools.count(1)
@@ -154,10 +153,12 @@ class Cluster:
         self.nodes = [Node(name, number) for number in (1, 2, 3)]
 
     def wait_until_healthy(self):
-        """Until every member has a write that is made now."""
+        """Until three members vote, and each has a write that is made now."""
         def match_indexes():
             status, printed, _ = self.admin.run("vxc member list -o json")
-            return [member["match_index"] or 0 for member in json.loads("\n".join(printed))] if status == 0 else [0]
+            members = json.loads("\n".join(printed)) if status == 0 else []
+            voters = [member for member in members if member["role"] != "standby"]
+            return [voter["match_index"] or 0 for voter in voters] if len(voters) == 3 else [0]
 
         wait_for("the cluster accepts a write", lambda: self.admin.run("vxc counter add restarts 1")[0] == 0)
         goal = int(self.admin.do("vxc status -o json | jq '[.members[].commit_index] | max'"))
@@ -364,11 +365,12 @@ def revoke(c):
 
 def restore(c):
     c.application.stop()
-    c.admin.copy("before.snap", *c.nodes)
+    c.admin.copy("before.snap", c.nodes[0])
     for node in c.nodes:
         node.stop()
+        node.do("rm -r d")
+    printed = c.nodes[0].do("vxc snapshot restore before.snap --data d")
     for node in c.nodes:
-        printed = node.do("rm -r d && vxc snapshot restore before.snap --data d --node-id 1 --initial-cluster $LIST")
         node.do(node.start_command)
     check("the restore warns about users and tokens", "users" in printed and "tokens" in printed, printed)
     c.wait_until_healthy()
@@ -494,8 +496,9 @@ def secure_running_cluster(c):
     for node in c.nodes:
         for path in ("certs/node", "secret"):
             c.admin.copy(path, node)
-        node.do("vxcd --data d --node-id 1 --host 10.0.0.1 --i-accept-plaintext-on 10.0.0.1 --secret-file secret "
-                f"--initial-cluster {LIST}")
+        node.do("NODES=10.0.0.1,10.0.0.2,10.0.0.3")
+        node.do("vxcd --data d --host 10.0.0.1 --discover $NODES --expect 3 --secret-file secret "
+                "--i-accept-plaintext-on 10.0.0.1")
     plaintext = Application(c.host, "")
     c.rolling_restart(page.take("Enable TLS"))
     plaintext.check_running("a plaintext client is not disturbed while the nodes get TLS")

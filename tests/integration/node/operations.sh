@@ -1,6 +1,6 @@
 #!/bin/bash
-# docs/operators/operations.md, recovery.md and backup.md, word by word: their commands are looked up in the pages and run as they
-# stand there, for machines with the pages' addresses in a network of their own.
+# operations.md, recovery.md and backup.md in docs/operators, word by word: their commands are looked up in the pages and
+# run as they stand there, for machines with the pages' addresses in a network of their own.
 # shellcheck disable=SC2016 # most words here are read by eval
 if [ "${OPERATIONS_INSIDE:-}" != yes ]; then
     OPERATIONS_INSIDE=yes exec unshare --net --mount "$0" "$@"
@@ -55,17 +55,17 @@ members_are() { # JQ-CONDITION
 
 all_are_up() { # COUNT
     members_are "length == $1 and all(.[]; .role == \"primary\" or (.silent_ms // 9999) < 1000) and
-        (map(.match_index) | max - min) == 0"
+        all(.[]; .role != \"standby\") and (map(.match_index) | max - min) == 0"
 }
 
 # ---- Create a cluster ----
 
 cd "$work/machine1" || exit
-follow "LIST=1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400"
-follow "openssl rand -hex 32 >secret && chmod 600 secret"
-follow "vxc cert init certs"
+follow 'NODES=10.0.0.1,10.0.0.2,10.0.0.3'
+(umask 077 && openssl rand -hex 32 >secret)
+vxc -q cert init certs
 for id in 2 3 4 9; do cp -pr secret certs "$work/machine$id"; done
-first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth'
+first='vxcd --data d --host 10.0.0.1 --discover $NODES --expect 3 --tls certs/node --secret-file secret --require-auth'
 says "$first"
 command_of() { # ID: the same with its own id and host
     sed "s/--node-id 1/--node-id $1/; s/10\.0\.0\.1/10.0.0.$1/g" <<<"$first"
@@ -74,13 +74,41 @@ for id in 1 2 3; do begin "$id" "$(command_of $id)"; done
 cd "$work/machine9" || exit
 follow "export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400"
 follow "export VERTX_CLUSTER_CLIENT_TLS=certs/admin"
-check 'three nodes are a cluster' wait_until "$hang_seconds" all_are_up 3
+check 'three nodes discover each other' wait_until "$hang_seconds" all_are_up 3
 
-# ---- Pin the cluster id ----
+# ---- Pin the cluster id, and replace a member ----
 
-follow 'ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .cluster_id)'
-first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth --cluster-id $ID'
+pin='ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .cluster_id)'
+follow "$pin"
+first='vxcd --data d --host 10.0.0.1 --discover $NODES --expect 3 --tls certs/node --secret-file secret --require-auth --cluster-id $ID'
 says "$first"
+end TERM 3
+rm -r "$work/machine3/d"
+check 'a lost member is removed' wait_until "$hang_seconds" follow 'vxc member remove 3'
+begin 3 "$(command_of 3)"
+check 'an empty node takes its place' wait_until "$hang_seconds" all_are_up 3
+
+# ---- Change all addresses ----
+
+for id in 1 2 3; do end TERM "$id"; done
+NODES=10.0.0.1:7410,10.0.0.2:7410,10.0.0.3:7410
+for id in 1 2 3; do begin "$id" "$(command_of "$id") --port 7410"; done
+moved() { VERTX_CLUSTER_ENDPOINTS=$NODES all_are_up 3; }
+check 'the members find each other at new addresses' wait_until "$hang_seconds" moved
+for id in 1 2 3; do
+    end KILL "$id"
+    rm -r "$work/machine$id/d"
+done
+
+# ---- Static member list ----
+
+follow 'LIST=1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400'
+first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth'
+says "$first"
+for id in 1 2 3; do begin "$id" "$(command_of $id)"; done
+check 'three nodes with a static list are a cluster' wait_until "$hang_seconds" all_are_up 3
+follow "$pin"
+first+=' --cluster-id $ID'
 
 # ---- Restart a member, with the pin and without the list ----
 
@@ -185,38 +213,50 @@ equal 'it has what the old one had' v "$(vxc map get kept k)"
 
 # ---- Restore ----
 
-vxc map put kept k 'after the backup'
-pinned=$(vxc status -o json | jq -r .cluster_id)
 says 'CONF=/etc/vertx-cluster/vxcd.conf'
 export CONF=vxcd.conf # each machine has its own
 
-# on_each COMMAND [MORE]: as the page has it, on all three members.
-on_each() {
-    says "$1"
-    for id in 1 4 5; do at "$id" "$1${2:-}" || return; done
+# on IDS COMMAND [MORE]: as the page has it, on these machines.
+on() {
+    says "$2"
+    for id in $1; do at "$id" "$2${3:-}" || return; done
 }
 
-for id in 1 4 5; do
-    cp backup-2030-01-31.snap "$work/machine$id"
-    printf '%s\n' 'data = /var/lib/vertx-cluster' "node-id = $id" "host = 10.0.0.$id" 'port = 7400' 'tls = certs/node' \
-        'secret-file = secret' 'require-auth = true' "initial-cluster = $LIST" "cluster-id = $pinned" \
-        >"$work/machine$id/vxcd.conf"
-done
-check 'the backup is verified on each member' on_each 'vxc snapshot verify backup-2030-01-31.snap'
-says 'systemctl stop vertx-cluster'
-for id in 1 4 5; do end TERM "$id"; done
-check 'the data is moved aside' on_each 'mv /var/lib/vertx-cluster/* "$(mktemp -d /var/lib/vertx-cluster.before-XXXX)"'
-check 'the dry run succeeds' on_each 'vxc snapshot restore backup-2030-01-31.snap --config $CONF --dry-run'
-repin='sed -i "s/^cluster-id *=.*/cluster-id = ${ID:?}/" $CONF'
-says "$repin"
-check 'each member is restored' \
-    on_each 'ID=$(vxc snapshot restore backup-2030-01-31.snap --config $CONF -o json | jq -r .cluster_id)' " && $repin"
-says 'systemctl start --no-block vertx-cluster'
-for id in 1 4 5; do
-    (at "$id" 'exec vxcd --config $CONF' exec) >>"$work/machine$id/log" 2>&1 &
-    pids[id]=$!
-done
-check 'the restored members are one cluster' wait_until "$hang_seconds" all_are_up 3
-check 'member list of the restored cluster' follow 'vxc --timeout 30s member list'
-equal 'it has the data of the backup' v "$(vxc map get kept k)"
+# restore IDS: the procedure, in which these machines get the snapshot. `formation ID` prints the options that differ.
+restore() {
+    vxc map put kept k 'after the backup'
+    pinned=$(vxc status -o json | jq -r .cluster_id)
+    for id in 1 4 5; do
+        printf '%s\n' 'data = /var/lib/vertx-cluster' "host = 10.0.0.$id" 'port = 7400' 'tls = certs/node' \
+            'secret-file = secret' 'require-auth = true' "$(formation "$id")" "cluster-id = $pinned" \
+            >"$work/machine$id/vxcd.conf"
+    done
+    for id in $1; do cp backup-2030-01-31.snap "$work/machine$id"; done
+    check "the backup is verified on $1" on "$1" 'vxc snapshot verify backup-2030-01-31.snap'
+    says 'systemctl stop vertx-cluster'
+    for id in 1 4 5; do end TERM "$id"; done
+    check 'the data is moved aside' \
+        on '1 4 5' 'mv /var/lib/vertx-cluster/* "$(mktemp -d /var/lib/vertx-cluster.before-XXXX)"'
+    check 'the dry run succeeds' on "$1" 'vxc snapshot restore backup-2030-01-31.snap --config $CONF --dry-run'
+    repin='sed -i "s/^cluster-id *=.*/cluster-id = ${ID:?}/" $CONF'
+    says "$repin"
+    check 'the restore succeeds' \
+        on "$1" 'ID=$(vxc snapshot restore backup-2030-01-31.snap --config $CONF -o json | jq -r .cluster_id)' " && $repin"
+    for id in 1 4 5; do # the other nodes get the same id
+        [[ $1 == *$id* ]] || sed -i "s/^cluster-id.*/$(grep ^cluster-id "$work/machine1/$CONF")/" "$work/machine$id/$CONF"
+    done
+    says 'systemctl start --no-block vertx-cluster'
+    for id in 1 4 5; do
+        (at "$id" 'exec vxcd --config $CONF' exec) >>"$work/machine$id/log" 2>&1 &
+        pids[id]=$!
+    done
+    check 'the nodes are one cluster again' wait_until "$hang_seconds" all_are_up 3
+    check 'member list of the restored cluster' follow 'vxc --timeout 30s member list'
+    equal 'it has the data of the backup' v "$(vxc map get kept k)"
+}
+
+formation() { printf '%s\n' "node-id = $1" "initial-cluster = $LIST"; }
+restore '1 4 5'
+formation() { printf '%s\n' 'discover = 10.0.0.1,10.0.0.4,10.0.0.5' 'expect = 3'; }
+restore 1
 finish
