@@ -20,11 +20,8 @@ SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
             "vertx-hazelcast": "Hazelcast", "vertx-infinispan": "Infinispan"}
 PAGE = "reference/performance.md"
-SOURCES = {"machine": "hardware", "throughput": "one node: throughput", "latency": "one node: latency",
-           "cluster": "three nodes", "failover": "failover", "crowd": "failover, 1,000 clients",
-           "vertx": "cluster managers", "growth": "many consumers", "scale": "memory and key count", "tls": "TLS",
-           "values": "large values", "readiness": "start-up", "snapshot": "snapshot", "catch_up": "catch-up",
-           "sites": "two sites", "portable": "portable node"}
+SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "growth", "scale", "tls",
+           "values", "readiness", "snapshot", "catch_up", "sites", "portable"]
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -92,9 +89,12 @@ def _impact(data: Data) -> str:
 
 
 def _sources(data: Data) -> str:
-    return table(["results", "`SECTION`", "commit", "date"],
-                 [[text, "`%s`" % name, data[name]["commit"], data[name]["date"]]
-                  for name, text in SOURCES.items() if name in data]).replace("---:", "---")
+    runs: dict[tuple[str, str], list[str]] = {}
+    for name in SOURCES:
+        if name in data:
+            runs.setdefault((data[name]["commit"], data[name]["date"]), []).append("`%s`" % name)
+    return table(["`SECTION`", "commit", "date"],
+                 [[", ".join(names), *run] for run, names in runs.items()]).replace("---:", "---")
 
 
 TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "floors": _floors,
