@@ -640,6 +640,11 @@ public final class ClusterNode {
         return host.onUndeploy(context, release);
     }
 
+    /** Runs the task on the dispatcher after the delay, unless the node has left. It outlives the calling verticle. */
+    public void dispatchAfter(long delayMs, Runnable task) {
+        sessions.dispatchAfter(delayMs, task);
+    }
+
     /** Returns whether the current thread completes stages, in which case it must not block on one. */
     public boolean isDispatcher() {
         return dispatcher.isHere();
