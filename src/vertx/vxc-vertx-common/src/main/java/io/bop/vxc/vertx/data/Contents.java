@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.data;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bop.vxc.Entry;
+import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -13,17 +14,25 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads what a map of the cluster holds: as {@link Values}, but what fails names the map and the entry, as {@code vxc
- * map remove} takes them. Thread-safe.
+ * Decodes the contents of a map, set or multimap. An error names the object and the entry as {@code vxc} takes them to
+ * remove it. The elements of a set are its keys. Thread-safe.
  */
 final class Contents<K, V> {
+    enum Kind { MAP, SET, MULTIMAP }
+
     private static final int SHOWN_MAX = 200; // characters of a key in a message
 
-    private final String map;
+    private final Kind kind;
+    private final String name;
     private final Values values;
 
     Contents(String map, Values values) {
-        this.map = map;
+        this(Kind.MAP, map, values);
+    }
+
+    Contents(Kind kind, String name, Values values) {
+        this.kind = kind;
+        this.name = name;
         this.values = values;
     }
 
@@ -32,7 +41,8 @@ final class Contents<K, V> {
         try {
             return value == null ? null : values.decode(value);
         } catch (ValueException e) {
-            throw new ValueException(place(key) + ": " + e.getMessage(), e);
+            String place = kind == Kind.MULTIMAP ? place(key) + ", value " + shown(value) : place(key);
+            throw new ValueException(place + ": " + e.getMessage(), e);
         }
     }
 
@@ -68,16 +78,22 @@ final class Contents<K, V> {
         return all;
     }
 
+    Map.Entry<K, V> entry(Entry row) {
+        return new AbstractMap.SimpleImmutableEntry<>(key(row.key()), value(row.key(), row.value()));
+    }
+
     K key(byte[] key) {
         try {
             return values.decode(key);
         } catch (ValueException e) {
-            throw new ValueException("the key of " + place(key) + ": " + e.getMessage(), e);
+            String place = kind == Kind.SET ? "the set \"" + name + "\", element " + shown(key)
+                    : "the key of " + place(key);
+            throw new ValueException(place + ": " + e.getMessage(), e);
         }
     }
 
     private String place() {
-        return "an entry of the map \"" + map + "\"";
+        return "an entry of the " + (kind == Kind.MAP ? "map" : "multimap") + " \"" + name + "\"";
     }
 
     String place(byte[] key) {

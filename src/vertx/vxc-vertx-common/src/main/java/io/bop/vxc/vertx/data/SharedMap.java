@@ -5,6 +5,7 @@ import io.bop.vxc.Rows;
 import io.bop.vxc.VxcMap;
 import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.config.NearCacheConfig;
+import io.bop.vxc.vertx.data.ObjectCall.Pair;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
@@ -15,7 +16,6 @@ import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.streams.ReadStream;
 import java.io.Serializable;
-import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -106,7 +106,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     /** Like {@link #get}, but always reads from the cluster, so it is linearizable even with a near cache. */
     public Future<V> getUncached(K key) {
-        return run(call -> call.send(key, VxcMap::get, contents::value));
+        return newCall().run(key, VxcMap::get, contents::value);
     }
 
     /** Returns the statistics of this map's near cache on this node, or {@code null} if none is configured. */
@@ -116,22 +116,22 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Integer> size() {
-        return call(VxcMap::size, size -> (int) Math.min(size, Integer.MAX_VALUE));
+        return newCall().run(VxcMap::size, ObjectCall::count);
     }
 
     @Override
     public Future<Set<K>> keys() {
-        return call(VxcMap::keys, contents::keys);
+        return newCall().run(VxcMap::keys, contents::keys);
     }
 
     @Override
     public Future<List<V>> values() {
-        return call(VxcMap::values, contents::values);
+        return newCall().run(VxcMap::values, contents::values);
     }
 
     @Override
     public Future<Map<K, V>> entries() {
-        return call(VxcMap::entries, contents::entries);
+        return newCall().run(VxcMap::entries, contents::entries);
     }
 
     // ---- streams ----
@@ -155,15 +155,11 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     /** Streams the entries like {@link #keyStream}. */
     public ReadStream<Map.Entry<K, V>> entryStream() {
-        return stream(Rows.ENTRIES, row -> new AbstractMap.SimpleImmutableEntry<>(contents.key(row.key()),
-                contents.value(row.key(), row.value())));
+        return stream(Rows.ENTRIES, contents::entry);
     }
 
     private <T> ReadStream<T> stream(Rows what, Function<Entry, T> decode) {
-        Context context = node.vertx().getOrCreateContext();
-        MapCall call = newCall(context);
-        return new MapStream<>(context, cursor -> call.send(map -> map.scan(what, cursor, 0)),
-                row -> call.withClasses(() -> decode.apply(row)));
+        return newCall().stream((map, cursor) -> map.scan(what, cursor, 0), decode);
     }
 
     // ---- writes ----
@@ -226,7 +222,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> clear() {
-        Future<Void> cleared = call(VxcMap::clear, count -> null);
+        Future<Void> cleared = newCall().run(VxcMap::clear, count -> null);
         invalidate(null);
         return cleared;
     }
@@ -248,13 +244,13 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value));
     }
 
-    private Future<Boolean> retime(K key, MapCall.Write<Boolean> put) {
+    private Future<Boolean> retime(K key, Pair<VxcMap, Boolean> put) {
         return change(call -> call.send(key, (map, keyBytes) -> retime(map, keyBytes, put, MapCall.ATTEMPTS_MAX),
                 (keyBytes, done) -> done));
     }
 
     /** Puts the value that is there once more, if it is still there by then. */
-    private CompletionStage<Boolean> retime(VxcMap map, byte[] key, MapCall.Write<Boolean> put, int tries) {
+    private CompletionStage<Boolean> retime(VxcMap map, byte[] key, Pair<VxcMap, Boolean> put, int tries) {
         return map.get(key).thenCompose(value -> {
             if (value == null) {
                 return CompletableFuture.completedFuture(false);
@@ -277,36 +273,32 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * Watches the map. After the future completes, the handler receives every change by any client, once and in order,
      * on the caller's context. A change by this node is delivered before its own future completes.
      *
-     * @return the watch, which a verticle should close when it stops
+     * @return the watch, which is closed when the calling verticle is undeployed
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
-        return watch(() -> WatchTarget.map(name), classes.behindCaller(), Objects.requireNonNull(handler, "handler"));
+        return open(() -> WatchTarget.map(name), MapChange::new, handler);
     }
 
     /** Watches one key, like {@link #watch(Handler)}. */
     public Future<MapWatch> watch(K key, Handler<MapChange<K, V>> handler) {
-        Objects.requireNonNull(handler, "handler");
-        Classes known = classes.behindCaller();
-        return watch(() -> WatchTarget.map(name, known.with(() -> values.encode(key))), known, handler);
+        return open(() -> WatchTarget.map(name, newCall().encode(key)), MapChange::new, handler);
     }
 
-    private Future<MapWatch> watch(Supplier<WatchTarget> target, Classes known, Handler<MapChange<K, V>> handler) {
-        // The near cache has its own watch, which may be notified later. A get in the handler must see the change.
-        return MapWatch.<K, V>open(node, target, event -> {
-            invalidate(NearCache.changedKey(event));
-            return MapChange.of(event, contents, known);
-        }, change -> {
-            if (change.type() == MapChange.Type.MISSED) {
-                invalidate(null);
-            }
-            handler.handle(change);
-        });
+    private <C> Future<MapWatch> open(Supplier<WatchTarget> target, Function<Change<K, V>, C> present,
+            Handler<C> handler) {
+        Objects.requireNonNull(handler, "handler");
+        Classes known = classes.behindCaller();
+        return SharedWatch.open(new MapWatch(node, event -> {
+            // The near cache has its own watch, which may be notified later. A get in the handler must see the change.
+            invalidate(event == null ? null : NearCache.changedKey(event));
+            handler.handle(present.apply(new Change<>(event, contents, known)));
+        }), target);
     }
 
     // ---- calls ----
 
-    private <T, R> Future<R> write(K key, V value, MapCall.Write<T> write, BiFunction<byte[], T, R> read) {
-        return change(call -> call.write(key, value, write, read));
+    private <T, R> Future<R> write(K key, V value, Pair<VxcMap, T> write, BiFunction<byte[], T, R> read) {
+        return change(call -> call.send(key, value, write, read));
     }
 
     /**
@@ -315,7 +307,10 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * could cache the old value in between.
      */
     private <T> Future<T> change(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
-        return run(nearCache == null ? operation : call -> operation.apply(call.onSubmitted(this::invalidate)));
+        return run(call -> {
+            call.onSubmitted(this::invalidate);
+            return operation.apply(call);
+        });
     }
 
     /** @param key {@code null} for all keys */
@@ -325,17 +320,13 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         }
     }
 
-    private <T, R> Future<R> call(Function<VxcMap, CompletionStage<T>> request, Function<T, R> read) {
-        return run(call -> call.send(request, read));
-    }
-
-    /** The future completes on the caller's context, and fails with what the operation throws. */
     private <T> Future<T> run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
-        MapCall call = newCall(node.vertx().getOrCreateContext());
-        return Contexts.future(node.vertx(), Stages.of(() -> operation.apply(call)), call::withClasses);
+        MapCall call = newCall();
+        return call.run(() -> operation.apply(call));
     }
 
-    private MapCall newCall(Context context) {
+    private MapCall newCall() {
+        Context context = node.vertx().getOrCreateContext();
         return new MapCall(node, name, values, classes.behindCaller(), task -> Contexts.run(context, task));
     }
 }

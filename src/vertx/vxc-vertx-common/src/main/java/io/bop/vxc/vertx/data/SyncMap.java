@@ -62,7 +62,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     @Override
     public V put(K key, V value) {
         node.haInfoPut(name, key, value);
-        return run(call -> call.write(key, value, VxcMap::getAndPut, contents::before));
+        return run(call -> call.send(key, value, VxcMap::getAndPut, contents::before));
     }
 
     @Override
@@ -78,17 +78,17 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     @Override
     public int size() {
-        return (int) Math.min(send(VxcMap::size), Integer.MAX_VALUE);
+        return ObjectCall.count(send(VxcMap::size));
     }
 
     @Override
     public V putIfAbsent(K key, V value) {
-        return run(call -> call.write(key, value, VxcMap::putIfAbsent, contents::value));
+        return run(call -> call.send(key, value, VxcMap::putIfAbsent, contents::value));
     }
 
     @Override
     public V replace(K key, V value) {
-        return run(call -> call.write(key, value, VxcMap::replace, contents::before));
+        return run(call -> call.send(key, value, VxcMap::replace, contents::before));
     }
 
     // ---- conditional writes ----

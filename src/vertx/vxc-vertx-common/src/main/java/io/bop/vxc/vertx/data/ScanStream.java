@@ -14,10 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * A scan of a map as a stream. It holds one page and requests the next one only when there is demand. Rows are decoded
- * one at a time, and all handlers run on the context that created the stream. Thread-safe.
+ * A scan as a stream. It holds one page and requests the next one only when there is demand. Rows are decoded one at a
+ * time, and all handlers run on the context that created the stream. Thread-safe.
  */
-final class MapStream<T> implements ReadStream<T> {
+final class ScanStream<T> implements ReadStream<T> {
     private final Context context;
     private final Function<byte[], CompletionStage<Page>> scan;
     private final Function<Entry, T> decode;
@@ -36,7 +36,7 @@ final class MapStream<T> implements ReadStream<T> {
     private Throwable failurePending;
 
     /** @param scan requests the page at a cursor; {@code null} is the first */
-    MapStream(Context context, Function<byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
+    ScanStream(Context context, Function<byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
         this.context = context;
         this.scan = scan;
         this.decode = decode;
@@ -187,7 +187,7 @@ final class MapStream<T> implements ReadStream<T> {
             failurePending = target == null ? failure : null;
         }
         if (target == null) { // Vert.x reports it as an unhandled exception
-            throw new VertxException("a map stream without an exception handler failed: " + failure, failure);
+            throw new VertxException("a stream without an exception handler failed: " + failure, failure);
         }
         target.handle(failure);
     }

@@ -1,0 +1,110 @@
+package io.bop.vxc.vertx.data;
+
+import io.bop.vxc.Entry;
+import io.bop.vxc.Page;
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.vertx.node.ClusterNode;
+import io.bop.vxc.vertx.node.Contexts;
+import io.bop.vxc.vertx.node.Stages;
+import io.vertx.core.Future;
+import io.vertx.core.streams.ReadStream;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The requests of one operation on a map, set or multimap. Keys and values run application code when they are encoded,
+ * decoded or compared. That happens with the caller's classes and never on the dispatcher: a stage of a
+ * {@link Supplier} leaves it to the caller to decode the reply.
+ *
+ * @param <H> the client's handle of the object
+ */
+class ObjectCall<H> {
+    /** A request with a key and a value. */
+    interface Pair<H, T> {
+        CompletionStage<T> send(H handle, byte[] key, byte[] value);
+    }
+
+    private final ClusterNode node;
+    private final Function<VxcClient, H> handle;
+    private final Function<Object, byte[]> encoder;
+    private final Classes classes;
+    private Consumer<byte[]> submitted = key -> { };
+
+    ObjectCall(ClusterNode node, Function<VxcClient, H> handle, Function<Object, byte[]> encoder, Classes classes) {
+        this.node = node;
+        this.handle = handle;
+        this.encoder = encoder;
+        this.classes = classes;
+    }
+
+    /** Converts a size for the Vert.x API. */
+    static Integer count(long size) {
+        return (int) Math.min(size, Integer.MAX_VALUE);
+    }
+
+    <T> T withClasses(Supplier<T> work) {
+        return classes.with(work);
+    }
+
+    byte[] encode(Object value) {
+        return classes.with(() -> encoder.apply(value));
+    }
+
+    // ---- requests ----
+
+    /** Passes the encoded key to the listener as soon as the operation's first request has been submitted. */
+    void onSubmitted(Consumer<byte[]> listener) {
+        submitted = listener;
+    }
+
+    <T> CompletionStage<T> submitted(byte[] key, CompletionStage<T> stage) {
+        submitted.accept(key);
+        return stage;
+    }
+
+    <T> CompletionStage<T> send(Function<H, CompletionStage<T>> request) {
+        return node.inSession(client -> request.apply(handle.apply(client)));
+    }
+
+    <T, R> CompletionStage<Supplier<R>> send(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
+        return send(request).thenApply(reply -> () -> decode.apply(reply));
+    }
+
+    /** @param decode takes the key's bytes and the reply */
+    <T, R> CompletionStage<Supplier<R>> send(Object key, BiFunction<H, byte[], CompletionStage<T>> request,
+            BiFunction<byte[], T, R> decode) {
+        byte[] keyBytes = encode(key);
+        return submitted(keyBytes, send(to -> request.apply(to, keyBytes), reply -> decode.apply(keyBytes, reply)));
+    }
+
+    <T, R> CompletionStage<Supplier<R>> send(Object key, Object value, Pair<H, T> request,
+            BiFunction<byte[], T, R> decode) {
+        byte[] bytes = encode(value);
+        return send(key, (to, keyBytes) -> request.send(to, keyBytes, bytes), decode);
+    }
+
+    // ---- results on the caller's context ----
+
+    /** The future also fails with what the operation throws. */
+    <T> Future<T> run(Supplier<CompletionStage<Supplier<T>>> operation) {
+        return Contexts.future(node.vertx(), Stages.of(operation), this::withClasses);
+    }
+
+    <T, R> Future<R> run(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
+        return run(() -> send(request, decode));
+    }
+
+    <T, R> Future<R> run(Object key, BiFunction<H, byte[], CompletionStage<T>> request,
+            BiFunction<byte[], T, R> decode) {
+        return run(() -> send(key, request, decode));
+    }
+
+    /** @param scan requests the page at a cursor; {@code null} is the first */
+    <T> ReadStream<T> stream(BiFunction<H, byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
+        return new ScanStream<>(node.vertx().getOrCreateContext(), cursor -> send(to -> scan.apply(to, cursor)),
+                row -> withClasses(() -> decode.apply(row)));
+    }
+}

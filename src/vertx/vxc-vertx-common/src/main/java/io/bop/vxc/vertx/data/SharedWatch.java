@@ -1,0 +1,277 @@
+package io.bop.vxc.vertx.data;
+
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
+import io.bop.vxc.Watch;
+import io.bop.vxc.WatchEvent;
+import io.bop.vxc.WatchListener;
+import io.bop.vxc.WatchTarget;
+import io.bop.vxc.vertx.node.Backoff;
+import io.bop.vxc.vertx.node.ClusterNode;
+import io.bop.vxc.vertx.node.Contexts;
+import io.bop.vxc.vertx.node.Stages;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.VertxException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * A subscription to the changes of a map, set or multimap. Its handler runs on the context that created the watch,
+ * until {@link #close} is called, the verticle of that context is undeployed or Vert.x closes. If the node's session
+ * expires, the watch is renewed in the next session and the handler receives a change of the type {@code MISSED}. It
+ * also receives that if the cluster rejects the renewal; see {@link #exceptionHandler}. Thread-safe.
+ */
+public class SharedWatch {
+    /**
+     * Bytes of changes that wait for the handler's context, as many as a server keeps for a disconnected client.
+     * Further ones are dropped and reported as missed, so that a slow handler cannot fill the heap.
+     */
+    static final int WAITING_BYTES_MAX = 64 << 20;
+    /** Approximate bytes that a waiting event takes in addition to its key and values. */
+    private static final int EVENT_OVERHEAD_BYTES = 256;
+
+    private final ClusterNode node;
+    private final Consumer<WatchEvent> handler;
+    private final Context context;
+    private final Backoff backoff = new Backoff();
+    private volatile WatchTarget target;
+    // The following are guarded by this.
+    private Runnable cancelHook; // of the undeployment; null: none
+    private Handler<Throwable> exceptionHandler;
+    private Throwable refusal; // of the renewal, which is being retried; null: none
+    private Subscription subscription; // in the current session; null: none
+    private boolean closed;
+    private long waitingBytes;
+    private boolean dropping; // a MISSED is waiting, which covers all changes until it is delivered
+
+    /** @param handler receives each event on the caller's context, or {@code null} if events were missed */
+    SharedWatch(ClusterNode node, Consumer<WatchEvent> handler) {
+        this.node = node;
+        this.handler = handler;
+        context = node.vertx().getOrCreateContext();
+    }
+
+    /** Completes when every later change will be delivered. */
+    static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target) {
+        SharedWatch base = watch;
+        CompletionStage<W> opened = Stages.of(() -> base.start(target.get())).handle((done, failure) -> {
+            if (failure == null && !base.isClosed()) {
+                return watch;
+            }
+            base.release();
+            throw new CompletionException(failure != null ? Stages.unwrap(failure) : undeployed());
+        });
+        return Contexts.future(base.node.vertx(), opened);
+    }
+
+    private static VertxException undeployed() {
+        return new VertxException("cannot watch: the calling verticle has been undeployed, or Vert.x has closed", true);
+    }
+
+    private CompletionStage<Void> start(WatchTarget watched) {
+        target = watched;
+        Runnable hook = node.onUndeploy(context, () -> {
+            release(); // the undeployment must not wait for the cluster
+            return CompletableFuture.completedFuture(null);
+        });
+        synchronized (this) {
+            cancelHook = hook;
+        }
+        return subscribe();
+    }
+
+    // ---- renewal ----
+
+    private CompletionStage<Void> subscribe() {
+        return node.inSession(client -> {
+            if (isClosed()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            Subscription next = new Subscription();
+            return client.watch(target, next).thenAccept(next::added);
+        });
+    }
+
+    private void renew() {
+        if (isClosed() || !node.isActive()) {
+            return;
+        }
+        Stages.whenDone(subscribe(), (done, failure) -> {
+            if (failure == null) {
+                resumed();
+            } else if (!isClosed() && node.isActive()) {
+                if (Stages.isDeniedOrLimited(failure) || isUnsupported(failure)) {
+                    refused(failure);
+                }
+                node.dispatchAfter(backoff.after(failure), this::renew);
+            }
+        });
+    }
+
+    private static boolean isUnsupported(Throwable failure) {
+        return failure instanceof VxcException && ((VxcException) failure).error() == VxcError.EUNSUPPORTED;
+    }
+
+    private void resumed() {
+        synchronized (this) {
+            refusal = null;
+        }
+        backoff.reset();
+        enqueue(null);
+    }
+
+    private void refused(Throwable failure) {
+        synchronized (this) {
+            if (refusal != null) {
+                return;
+            }
+            refusal = failure;
+            report();
+        }
+        enqueue(null);
+    }
+
+    private synchronized void report() {
+        Handler<Throwable> receiver = exceptionHandler;
+        Throwable failure = refusal;
+        if (receiver != null && failure != null) {
+            Contexts.run(context, () -> {
+                if (!isClosed()) {
+                    receiver.handle(failure);
+                }
+            });
+        }
+    }
+
+    /**
+     * Sets the handler to call if the watch cannot be renewed because access was revoked (EDENIED), a limit was reached
+     * (ELIMIT) or the cluster was restored on an older release (EUNSUPPORTED). It is called once per interruption, on
+     * the watch's context. Renewal is retried until the watch is closed.
+     */
+    public synchronized SharedWatch exceptionHandler(Handler<Throwable> receiver) {
+        exceptionHandler = receiver;
+        report();
+        return this;
+    }
+
+    // ---- closing ----
+
+    private synchronized boolean isClosed() {
+        return closed;
+    }
+
+    /**
+     * Cancels the watch. No changes are delivered after the future completes or, if this is called on the watch's
+     * context, after it returns. It always succeeds: if the cluster is unreachable, the removal continues in the
+     * background.
+     */
+    public Future<Void> close() {
+        return Contexts.future(node.vertx(), release());
+    }
+
+    private CompletionStage<Void> release() {
+        Subscription last;
+        Runnable hook;
+        synchronized (this) {
+            closed = true;
+            last = subscription;
+            subscription = null;
+            hook = cancelHook;
+            cancelHook = null;
+        }
+        if (hook != null) {
+            hook.run();
+        }
+        return last == null ? CompletableFuture.completedFuture(null) : last.remove();
+    }
+
+    // ---- delivery ----
+
+    /**
+     * Called on the dispatcher, in Raft log order.
+     *
+     * @param event {@code null} if events were missed
+     */
+    private void enqueue(WatchEvent event) {
+        WatchEvent next;
+        synchronized (this) {
+            if (closed || dropping) {
+                return;
+            }
+            next = waitingBytes > 0 && waitingBytes + sizeOf(event) > WAITING_BYTES_MAX ? null : event;
+            dropping = next == null;
+            waitingBytes += sizeOf(next);
+        }
+        Contexts.run(context, () -> deliver(next));
+    }
+
+    private void deliver(WatchEvent event) {
+        synchronized (this) {
+            waitingBytes -= sizeOf(event);
+            if (event == null) {
+                dropping = false;
+            }
+            if (closed) {
+                return;
+            }
+        }
+        handler.accept(event);
+    }
+
+    private static int sizeOf(WatchEvent event) {
+        return EVENT_OVERHEAD_BYTES + (event == null ? 0 : length(event.key()) + length(event.value()));
+    }
+
+    private static int length(byte[] bytes) {
+        return bytes == null ? 0 : bytes.length;
+    }
+
+    /** The watch in one session. */
+    private final class Subscription implements WatchListener {
+        private volatile Watch watch;
+        private volatile boolean lost;
+
+        void added(Watch confirmed) {
+            watch = confirmed;
+            synchronized (SharedWatch.this) {
+                if (!closed) {
+                    subscription = lost ? subscription : this; // a renewal may have overtaken this callback
+                    return;
+                }
+            }
+            remove();
+        }
+
+        /** Completes after the first attempt. A session can outlast an outage, so a failed one is retried. */
+        CompletionStage<Void> remove() {
+            if (lost) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return watch.close().exceptionally(failure -> {
+                node.dispatchAfter(backoff.after(Stages.unwrap(failure)), this::remove);
+                return null;
+            });
+        }
+
+        @Override
+        public void event(WatchEvent event) {
+            enqueue(event);
+        }
+
+        @Override
+        public void resync(long index) {
+            enqueue(null);
+        }
+
+        @Override
+        public void lost(String reason) {
+            lost = true;
+            renew();
+        }
+    }
+}
