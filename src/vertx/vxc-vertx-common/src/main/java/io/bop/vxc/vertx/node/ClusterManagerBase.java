@@ -1,6 +1,8 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.vertx.config.VxcConfig;
+import io.bop.vxc.vertx.data.SharedMultimap;
+import io.bop.vxc.vertx.data.SharedSet;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -218,5 +220,15 @@ public abstract class ClusterManagerBase {
     public <K, V> Map<K, V> getSyncMap(String name) {
         Map<K, V> map = node().syncMap(name);
         return name.equals(HaRegistry.MAP) ? new ClosingMap<>(map, farewell) : map;
+    }
+
+    /** Returns the set with this name, which its first element creates. It does not block. */
+    public <E> SharedSet<E> getSet(String name) {
+        return node().set(name);
+    }
+
+    /** Returns the multimap with this name, which its first entry creates. It does not block. */
+    public <K, V> SharedMultimap<K, V> getMultimap(String name) {
+        return node().multimap(name);
     }
 }

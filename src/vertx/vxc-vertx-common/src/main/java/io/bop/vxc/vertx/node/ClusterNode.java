@@ -16,6 +16,8 @@ import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.data.NearCaches;
 import io.bop.vxc.vertx.data.SharedCounter;
 import io.bop.vxc.vertx.data.SharedMap;
+import io.bop.vxc.vertx.data.SharedMultimap;
+import io.bop.vxc.vertx.data.SharedSet;
 import io.bop.vxc.vertx.data.SyncMap;
 import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.Context;
@@ -594,6 +596,14 @@ public final class ClusterNode {
     @SuppressWarnings("unchecked") // Vert.x has texts in it
     private <K, V> Map<K, V> haInfoMap(Map<K, V> map) {
         return (Map<K, V>) new HaInfoMap(id, (Map<String, String>) map, ha);
+    }
+
+    public <E> SharedSet<E> set(String name) {
+        return new SharedSet<>(this, Objects.requireNonNull(name, "name"), values);
+    }
+
+    public <K, V> SharedMultimap<K, V> multimap(String name) {
+        return new SharedMultimap<>(this, Objects.requireNonNull(name, "name"), values);
     }
 
     public Counter counter(String name) {
