@@ -18,6 +18,28 @@ public final class SharedCounter implements Counter {
         this.name = name;
     }
 
+    /**
+     * Gives access to the operations beyond the Vert.x API.
+     *
+     * @param counter a result of {@code SharedData.getCounter}
+     * @throws IllegalArgumentException if the counter is local or belongs to another cluster manager
+     */
+    public static SharedCounter of(Counter counter) {
+        if (!(counter instanceof SharedCounter)) {
+            throw new IllegalArgumentException("the counter (" + (counter == null ? null : counter.getClass().getName())
+                    + ") is not a cluster counter: check that Vert.x is clustered with BopClusterManager");
+        }
+        return (SharedCounter) counter;
+    }
+
+    /**
+     * Removes the counter from the cluster, and returns whether it existed. It then reads as 0, and the next change
+     * creates it again.
+     */
+    public Future<Boolean> remove() {
+        return call(VxcCounter::destroy);
+    }
+
     @Override
     public Future<Long> get() {
         return call(VxcCounter::get);
