@@ -7,6 +7,8 @@ import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.MapChange;
 import io.bop.vxc.vertx.data.SharedMap;
+import io.bop.vxc.vertx.data.SharedMultimap;
+import io.bop.vxc.vertx.data.SharedSet;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
@@ -80,6 +82,23 @@ public abstract class OwnClasses extends Scenario {
                     .compose(got -> map.entries()).map(Map::entrySet).map(all -> own(all.iterator().next().getKey()))
                     .compose(got -> map.remove(value)).map(this::own)));
         }
+    }
+
+    @Test
+    void setsAndMultimapsTakeThemToo() {
+        List<Object> found = new CopyOnWriteArrayList<>();
+        inVerticle(() -> {
+            SharedSet<Object> set = node.manager.getSet("own");
+            SharedMultimap<Object, Object> multimap = node.manager.getMultimap("own");
+            return set.watch(change -> found.add(change.element()))
+                    .compose(watch -> multimap.watch(change -> found.add(change.value())))
+                    .compose(watch -> Future.all(set.add(tea), set.add(cup), multimap.put(tea, cup)))
+                    .compose(done -> set.elements()).map(found::addAll)
+                    .compose(done -> multimap.keys()).map(found::addAll)
+                    .compose(done -> multimap.get(tea)).map(found::addAll);
+        });
+        assertEquals(7, found.size());
+        assertOwn(found);
     }
 
     private Object own(Object value) {
