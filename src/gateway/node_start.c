@@ -1,5 +1,5 @@
-/* When the primary proposes a node_start: a join that destroys the ephemeral maps and counters if
- * the namespace has no application nodes.
+/* When the primary proposes a node_start: a join that destroys the ephemeral objects if the
+ * namespace has no application nodes.
  *
  * A node that has crashed stays registered until its session expires, and a restarted primary gives
  * every session a full timeout. After a power failure, the first new node would therefore find its

@@ -17,6 +17,8 @@ static const struct {
     void (*apply)(struct vxc_fsm *, const struct vxc_command *, struct vxc_result *);
 } kinds[] = {
     {VXC_OP_MAP_LIST, VXC_OP_MAP_DESTROY, vxc_map_query, vxc_map_apply},
+    {VXC_OP_SET_LIST, VXC_OP_SET_DESTROY, vxc_set_query, vxc_set_apply},
+    {VXC_OP_MULTIMAP_LIST, VXC_OP_MULTIMAP_DESTROY, vxc_multimap_query, vxc_multimap_apply},
     {VXC_OP_COUNTER_LIST, VXC_OP_COUNTER_DESTROY, vxc_counter_query, vxc_counter_apply},
 };
 

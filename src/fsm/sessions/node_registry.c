@@ -3,7 +3,7 @@
  *   NODE_JOIN      session, key node id, value info (no bytes: none yet), name of a map to clear
  *                  when this is the first node → number epoch, found = it joined now; in format 1
  *                  also value, the list of node ids in join order. From format 5 on, the first
- *                  node also destroys the maps and counters that match the list in `expect`
+ *                  node also destroys the objects that match the list in `expect`
  *                  (ephemeral.h) → token, their number
  *   NODE_LEAVE     session, key node id (optional) → found, number epoch
  *   NODE_SET_INFO  session, key node id (optional), value info → found

@@ -1,4 +1,4 @@
-/* The ephemeral maps and counters that a first application node destroys. */
+/* The ephemeral objects that a first application node destroys. */
 #include "harness.h"
 
 #include "fsm/limit.h"
@@ -39,11 +39,18 @@ static const struct vxc_result *start(struct harness *h, uint64_t session, const
         (struct vxc_command){.op = VXC_OP_NODE_JOIN, .key = text(node), .expect = patterns(all)});
 }
 
-/* Creates a map and a counter. */
+enum { KINDS = 4 };
+
+/* Creates a map, a set, a multimap and a counter. */
 static void fill(struct harness *h, uint64_t namespace_id, const char *name)
 {
     struct vxc_command command = fixture_command(VXC_OP_MAP_PUT, name, "k", "v");
 
+    command.namespace_id = namespace_id;
+    assert_int_equal(harness_run(h, command)->code, 0);
+    command.op = VXC_OP_MULTIMAP_PUT;
+    assert_int_equal(harness_run(h, command)->code, 0);
+    command = fixture_command(VXC_OP_SET_ADD, name, "k", NULL);
     command.namespace_id = namespace_id;
     assert_int_equal(harness_run(h, command)->code, 0);
     command = (struct vxc_command){
@@ -57,12 +64,16 @@ static bool exists(struct harness *h, uint64_t namespace_id, const char *name)
         .op = VXC_OP_MAP_SIZE, .namespace_id = namespace_id, .name = text(name)};
     const bool found = harness_ask(h, query)->found;
 
+    query.op = VXC_OP_SET_SIZE;
+    assert_int_equal(harness_ask(h, query)->found, found);
+    query.op = VXC_OP_MULTIMAP_SIZE;
+    assert_int_equal(harness_ask(h, query)->found, found);
     query.op = VXC_OP_COUNTER_GET;
     assert_int_equal(harness_ask(h, query)->found, found);
     return found;
 }
 
-static void names_and_prefixes_select_maps_and_counters(void **state)
+static void names_and_prefixes_select_objects_of_each_kind(void **state)
 {
     struct harness *h = *state;
     char long_name[600] = "run.";
@@ -77,8 +88,8 @@ static void names_and_prefixes_select_maps_and_counters(void **state)
     for (size_t i = 0; i < 6; i++) {
         fill(h, 0, kept[i]);
     }
-    (void)harness_run(h, fixture_command(VXC_OP_SET_ADD, "run.set", "k", NULL));
-    assert_int_equal(start(h, open_session(h, "c"), "n", "leader absent run.* run.a")->token, 10);
+    assert_int_equal(start(h, open_session(h, "c"), "n", "leader absent run.* run.a")->token,
+                     5 * KINDS);
     assert_true(h->f.result.found);
     assert_int_equal(h->f.result.number, 1);
     harness_restart(h);
@@ -89,7 +100,6 @@ static void names_and_prefixes_select_maps_and_counters(void **state)
     for (size_t i = 0; i < 6; i++) {
         assert_true(exists(h, 0, kept[i]));
     }
-    assert_true(harness_ask(h, fixture_command(VXC_OP_SET_CONTAINS, "run.set", "k", NULL))->found);
 }
 
 static void only_the_first_node_destroys_them(void **state)
@@ -112,7 +122,7 @@ static void only_the_first_node_destroys_them(void **state)
     assert_true(exists(h, 0, "m"));
 
     (void)close_session(h, first);
-    assert_int_equal(start(h, open_session(h, "c"), "n3", "*")->token, 2);
+    assert_int_equal(start(h, open_session(h, "c"), "n3", "*")->token, KINDS);
     assert_false(exists(h, 0, "m"));
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);
 }
@@ -152,12 +162,15 @@ static void watchers_get_an_event(void **state)
 
     fill(h, 0, "m");
     (void)watch(h, watcher, VXC_WATCH_MAP, "m", NULL);
+    (void)watch(h, watcher, VXC_WATCH_SET, "m", NULL);
+    (void)watch(h, watcher, VXC_WATCH_MULTIMAP, "m", NULL);
     (void)watch(h, watcher, VXC_WATCH_COUNTER, "m", NULL);
     harness_forget(h);
     (void)start(h, open_session(h, "c"), "n", "*");
-    assert_int_equal(h->event_count, 2);
-    assert_int_equal(h->events[0].type, VXC_EVENT_DESTROY);
-    assert_int_equal(h->events[1].type, VXC_EVENT_DESTROY);
+    assert_int_equal(h->event_count, KINDS);
+    for (size_t i = 0; i < KINDS; i++) {
+        assert_int_equal(h->events[i].type, VXC_EVENT_DESTROY);
+    }
 }
 
 static void no_read_sees_a_partial_result(void **state)
@@ -186,8 +199,8 @@ static void no_read_sees_a_partial_result(void **state)
         assert_int_equal(vxc_fsm_continue(h->f.fsm, NULL), 0);
     }
     assert_true(pauses >= 10);
-    assert_in_range(vxc_fsm_work(h->f.fsm) - work_before, OBJECTS, 40 * OBJECTS);
-    assert_int_equal(h->f.result.token, 2 * OBJECTS);
+    assert_in_range(vxc_fsm_work(h->f.fsm) - work_before, OBJECTS, 20 * KINDS * OBJECTS);
+    assert_int_equal(h->f.result.token, KINDS * OBJECTS);
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);
 }
 
@@ -246,7 +259,7 @@ static void they_need_format_5(void **state)
     (void)harness_run(h, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_EPHEMERAL});
     harness_restart(h);
     assert_true(exists(h, 0, "m"));
-    assert_int_equal(start(h, open_session(h, "c"), "n", "*")->token, 2);
+    assert_int_equal(start(h, open_session(h, "c"), "n", "*")->token, KINDS);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, harness_setup, teardown)
@@ -254,7 +267,7 @@ static void they_need_format_5(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(names_and_prefixes_select_maps_and_counters),
+        TEST(names_and_prefixes_select_objects_of_each_kind),
         TEST(only_the_first_node_destroys_them),
         TEST(the_state_records_whether_the_last_node_expired),
         TEST(watchers_get_an_event),

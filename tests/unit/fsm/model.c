@@ -639,8 +639,8 @@ static uint64_t destroy_ephemeral(struct model *m, const struct vxc_command *joi
         struct named *named = &m->named[i];
         const struct vxc_command c = {.namespace_id = named->space, .name = named->name};
 
-        if ((named->kind == VXC_WATCH_MAP || named->kind == VXC_WATCH_COUNTER) &&
-            named->space == join->namespace_id && is_ephemeral(named->name, join->expect)) {
+        if (named->kind != 0 && named->space == join->namespace_id &&
+            is_ephemeral(named->name, join->expect)) {
             (void)drop_items(m, named->kind, &c, false);
             drop_named(m, named);
         }

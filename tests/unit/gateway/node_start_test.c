@@ -1,4 +1,4 @@
-/* When the primary admits a node that destroys the ephemeral maps and counters. */
+/* When the primary admits a node that destroys the ephemeral objects. */
 #include "gateway_fixture.h"
 
 #include <setjmp.h>

@@ -18,8 +18,8 @@ final class EphemeralNames {
      * @throws IllegalArgumentException if the value is neither, or a pattern is invalid
      */
     static List<String> parse(Object value) {
-        String expected = "expected names of maps and counters, such as [\"leader\", \"runtime.*\"] or"
-                + " leader,runtime.*, or * for all, not " + value;
+        String expected = "expected names of maps, sets, multimaps and counters, such as"
+                + " [\"leader\", \"runtime.*\"] or leader,runtime.*, or * for all, not " + value;
         List<String> patterns = toList(value, expected);
         patterns.forEach(NamePatterns::check);
         if (patterns.size() > Limits.EPHEMERAL_PATTERNS_MAX) {

@@ -3,7 +3,7 @@ package io.bop.vxc.vertx.config;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The syntax of settings that select maps or counters: a name, or a prefix followed by {@code *}. */
+/** The syntax of settings that select maps or other objects: a name, or a prefix followed by {@code *}. */
 final class NamePatterns {
     /** Vert.x reserves names with this prefix. */
     static final String INTERNAL = "__vertx.";

@@ -85,8 +85,8 @@ import javax.net.ssl.SSLContext;
  *     {@code close} Vert.x</td></tr>
  * <tr><td>{@code nodeLeftWhenSuspended}</td><td>false</td><td>while the node is suspended, make the node list empty and
  *     report the other nodes to listeners as having left, as releases before 0.3.0 did</td></tr>
- * <tr><td>{@code ephemeral}</td><td>[]</td><td>the maps and counters that are cleared when a newly started node joins
- *     an empty cluster: names, prefixes followed by {@code *}, or {@code *} for all</td></tr>
+ * <tr><td>{@code ephemeral}</td><td>[]</td><td>the maps, sets, multimaps and counters that are cleared when a newly
+ *     started node joins an empty cluster: names, prefixes followed by {@code *}, or {@code *} for all</td></tr>
  * <tr><td>{@code clusterHost}</td><td>null</td><td>the host on which the event bus listens; by default, the local
  *     address of the connection to vxcd</td></tr>
  * <tr><td>{@code clusterPublicHost}</td><td>null</td><td>the host that the event bus advertises, if different</td></tr>
@@ -311,7 +311,7 @@ public final class VxcConfig {
         return json.getBoolean("nodeLeftWhenSuspended");
     }
 
-    /** Returns the names of the ephemeral maps and counters; one that ends in {@code *} is a prefix. */
+    /** Returns the names of the ephemeral objects; one that ends in {@code *} is a prefix. */
     public List<String> ephemeral() {
         return EphemeralNames.parse(json.getValue("ephemeral"));
     }

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Retries the first join of a node that has ephemeral maps and counters. The cluster rejects it until it knows whether
- * any earlier node is alive, which takes up to a session timeout. Used on the dispatcher alone.
+ * Retries the first join of a node that has ephemeral objects. The cluster rejects it until it knows whether any
+ * earlier node is alive, which takes up to a session timeout. Used on the dispatcher alone.
  */
 final class EphemeralStart {
     /** Milliseconds between attempts. The delay doubles, because each attempt examines every registered node. */

@@ -11,7 +11,7 @@ import io.bop.vxc.vertx.node.ConnectionState;
 import io.vertx.core.json.JsonObject;
 import org.junit.jupiter.api.Test;
 
-/** Ephemeral maps and counters last exactly as long as the Vert.x cluster. */
+/** Ephemeral maps, sets, multimaps and counters last exactly as long as the Vert.x cluster. */
 public abstract class EphemeralState extends Scenario {
     private static JsonObject ephemeral(JsonObject config) {
         return config.put("ephemeral", "leader, run.*").put("sessionTimeoutMs", SHORT_LEASE_MS);
@@ -21,12 +21,19 @@ public abstract class EphemeralState extends Scenario {
         for (String name : new String[] {"leader", "run.jobs", "orders"}) {
             node.put(name, "k", "v");
             of(node.adding(name));
+            of(node.manager.getSet(name).add("e"));
+            of(node.manager.getMultimap(name).put("k", "v"));
         }
     }
 
     private static void assertKept(Node node) {
         assertEquals("v", of(node.getting("leader", "k")));
         assertEquals("v", of(node.getting("run.jobs", "k")));
+        assertEquals(2, elements(node, "run.jobs"));
+    }
+
+    private static int elements(Node node, String name) {
+        return of(node.manager.getSet(name).size()) + of(node.manager.getMultimap(name).size());
     }
 
     private static void assertCleared(Node node) {
@@ -35,6 +42,8 @@ public abstract class EphemeralState extends Scenario {
         assertEquals(1, of(node.adding("run.jobs")));
         assertEquals("v", of(node.getting("orders", "k")));
         assertEquals(2, of(node.adding("orders")));
+        assertEquals(0, elements(node, "leader") + elements(node, "run.jobs"));
+        assertEquals(2, elements(node, "orders"));
     }
 
     @Test
