@@ -1,12 +1,13 @@
 package io.bop.vxc.vertx.config;
 
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The syntax of settings that select maps or other objects: a name, or a prefix followed by {@code *}. */
 final class NamePatterns {
     /** Vert.x reserves names with this prefix. */
-    static final String INTERNAL = "__vertx.";
+    private static final String INTERNAL = "__vertx.";
 
     private NamePatterns() {
     }
@@ -20,6 +21,41 @@ final class NamePatterns {
             throw new IllegalArgumentException("* is allowed only at the end; specify a name, or a prefix followed"
                     + " by *");
         }
+    }
+
+    /**
+     * Checks a key of a setting that has a value for each map.
+     *
+     * @param effect what the setting does to a map, such as "be cached"
+     */
+    static void checkMapPattern(String pattern, String effect) {
+        check(pattern);
+        if (pattern.startsWith(INTERNAL)) {
+            throw new IllegalArgumentException("the internal maps of Vert.x cannot " + effect + "; remove this name");
+        }
+    }
+
+    /**
+     * Returns the key of such a setting that applies to a map: its name, or else the longest prefix.
+     *
+     * @return {@code null} if none matches, the setting is {@code null}, or the map is an internal one
+     */
+    static String select(JsonObject setting, String map) {
+        if (setting == null || map.startsWith(INTERNAL)) {
+            return null;
+        }
+        String best = null;
+        for (String pattern : setting.fieldNames()) {
+            if (!pattern.endsWith("*")) {
+                if (pattern.equals(map)) {
+                    return pattern;
+                }
+            } else if (map.regionMatches(0, pattern, 0, pattern.length() - 1)
+                    && (best == null || pattern.length() > best.length())) {
+                best = pattern;
+            }
+        }
+        return best;
     }
 
     /**

@@ -37,33 +37,11 @@ public final class NearCacheConfig {
         return maxStalenessMs;
     }
 
-    /** Returns the settings for a map, or {@code null}. Its name takes precedence, and then the longest prefix. */
+    /** Returns the settings for a map, or {@code null}. */
     static NearCacheConfig find(JsonObject patterns, String map) {
-        if (patterns == null || map.startsWith(NamePatterns.INTERNAL)) {
-            return null;
-        }
-        String best = null;
-        for (String pattern : patterns.fieldNames()) {
-            if (!pattern.endsWith("*")) {
-                if (pattern.equals(map)) {
-                    best = pattern;
-                    break;
-                }
-            } else if (map.regionMatches(0, pattern, 0, pattern.length() - 1)
-                    && (best == null || pattern.length() > best.length())) {
-                best = pattern;
-            }
-        }
+        String best = NamePatterns.select(patterns, map);
         JsonObject settings = best == null ? null : patterns.getJsonObject(best);
         return settings == null ? null : new NearCacheConfig(best, settings);
-    }
-
-    /** @throws IllegalArgumentException if the pattern is invalid */
-    static void checkPattern(String pattern) {
-        NamePatterns.check(pattern);
-        if (pattern.startsWith(NamePatterns.INTERNAL)) {
-            throw new IllegalArgumentException("the internal maps of Vert.x cannot be cached; remove this name");
-        }
     }
 
     /**

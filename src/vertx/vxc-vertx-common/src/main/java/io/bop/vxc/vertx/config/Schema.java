@@ -29,6 +29,8 @@ final class Schema {
     /** The most members that a cluster can have. */
     private static final int MEMBERS_MAX = 16;
     private static final String NEAR_CACHE_PREFIX = "nearCache.";
+    /** A century. Cluster time is a 64-bit number, to which any valid TTL can be added. */
+    private static final long TTL_MS_MAX = 36_525L * 24 * 3_600_000;
 
     /** The type of a key. Its functions throw an IllegalArgumentException that says what was expected. */
     private static final class Rule {
@@ -81,6 +83,8 @@ final class Schema {
             .key("maxBytes", whole(NearCacheLimits.BYTES_MIN, NearCacheLimits.BYTES_MAX))
             .key("maxStalenessMs", whole(NearCacheLimits.STALENESS_MS_MIN, NearCacheLimits.STALENESS_MS_MAX));
 
+    private static final Rule TTL = whole(1, TTL_MS_MAX);
+
     static final Schema ROOT = new Schema()
             .key("endpoints", new Rule(Schema::checkEndpoints, Schema::parseArrayOrText))
             .key("onlyGivenEndpoints", BOOLEAN)
@@ -107,7 +111,10 @@ final class Schema {
             .object("server", SERVER, true)
             .key("nearCache", new Rule(value -> expect(value == null || value instanceof JsonObject,
                     "expected an object with map names as keys, such as {\"prices\": {}}, or null", value),
-                    NearCacheConfig::parse));
+                    NearCacheConfig::parse))
+            .key("defaultTtlMs", new Rule(value -> expect(value == null || value instanceof JsonObject,
+                    "expected an object with map names as keys, such as {\"sessions\": 60000}, or null", value),
+                    Schema::parseObject));
 
     private final Map<String, Rule> rules = new LinkedHashMap<>();
     private final Map<String, Schema> objects = new LinkedHashMap<>();
@@ -139,7 +146,7 @@ final class Schema {
         return paths;
     }
 
-    /** Whether this is one of the {@link #paths} of ROOT, or {@code nearCache.MAP.LIMIT}. */
+    /** Whether this is one of the {@link #paths} of ROOT, {@code nearCache.MAP.LIMIT} or {@code defaultTtlMs.MAP}. */
     static boolean isKey(String path) {
         return ruleOf(split(path)) != null;
     }
@@ -153,7 +160,7 @@ final class Schema {
     /** Whether the text {@code null} can stand for null: a setting that is optional and not a credential. */
     static boolean isNullable(String path) {
         Rule rule = ruleOf(split(path));
-        return rule == TEXT_OR_NULL || rule == ADDRESSES || path.equals("server");
+        return rule == TEXT_OR_NULL || rule == ADDRESSES || rule == TTL || path.equals("server");
     }
 
     /**
@@ -189,6 +196,9 @@ final class Schema {
 
     /** Returns null for an unknown key. */
     private static Rule ruleOf(List<String> names) {
+        if (names.size() == 2 && names.get(0).equals("defaultTtlMs")) {
+            return TTL;
+        }
         Schema schema = names.size() == 1 ? ROOT : names.size() == 2 ? ROOT.objects.get(names.get(0)) : NEAR_CACHE;
         return schema == null ? null : schema.rules.get(names.get(names.size() - 1));
     }
@@ -200,12 +210,28 @@ final class Schema {
         if (nearCache != null) {
             nearCache.fieldNames().forEach(pattern -> checkNearCache(source, pattern, nearCache.getValue(pattern)));
         }
+        JsonObject ttls = this == ROOT ? config.getJsonObject("defaultTtlMs") : null;
+        if (ttls != null) {
+            ttls.fieldNames().forEach(pattern -> checkDefaultTtl(source, pattern, ttls.getValue(pattern)));
+        }
+    }
+
+    private static void checkDefaultTtl(String source, String pattern, Object ttlMs) {
+        try {
+            NamePatterns.checkMapPattern(pattern, "have a default TTL");
+            if (ttlMs != null) {
+                expect(!Integer.valueOf(0).equals(ttlMs), "expected null for entries that never expire", ttlMs);
+                TTL.check.accept(ttlMs);
+            }
+        } catch (IllegalArgumentException e) {
+            throw ConfigException.ofKey(source, "defaultTtlMs." + pattern, e.getMessage());
+        }
     }
 
     private static void checkNearCache(String source, String pattern, Object settings) {
         String key = "nearCache." + pattern;
         try {
-            NearCacheConfig.checkPattern(pattern);
+            NamePatterns.checkMapPattern(pattern, "be cached");
             expect(settings == null || settings instanceof JsonObject, NEAR_CACHE.rules.containsKey(pattern)
                     ? "expected a map name around this setting, as in {\"prices\": {\"" + pattern + "\": ...}}"
                     : "expected an object ({} for the defaults) or null (no cache)", settings);

@@ -97,6 +97,8 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code nearCache}</td><td>null</td><td>the maps that have a near cache: an object whose keys are map names or
  *     prefixes followed by {@code *}, and whose values are objects with the optional keys {@code maxEntries} (10000),
  *     {@code maxBytes} (32 MiB) and {@code maxStalenessMs} (1000), or null for no cache</td></tr>
+ * <tr><td>{@code defaultTtlMs}</td><td>null</td><td>the TTL of this node's map writes that have none: an object with
+ *     keys as in {@code nearCache}, whose values are milliseconds, or null for no TTL</td></tr>
  * <tr><td>{@code server}</td><td>null</td><td>the settings of a vxcd that the manager starts</td></tr>
  * <tr><td>{@code server.binary}</td><td>the bundled one, or vxcd</td><td>a path, or a name to look up in
  *     {@code PATH}</td></tr>
@@ -339,6 +341,13 @@ public final class VxcConfig {
     /** Returns the near cache settings that apply to a map, or {@code null} if it is not cached. */
     public NearCacheConfig nearCache(String map) {
         return NearCacheConfig.find(json.getJsonObject("nearCache"), map);
+    }
+
+    /** Returns the TTL in milliseconds for writes to a map that specify none, or 0 if such entries never expire. */
+    public long defaultTtlMs(String map) {
+        JsonObject ttls = json.getJsonObject("defaultTtlMs");
+        String pattern = NamePatterns.select(ttls, map);
+        return pattern == null || ttls.getValue(pattern) == null ? 0 : ttls.getLong(pattern);
     }
 
     /** Returns the settings of the vxcd to start, or {@code null} if none should be started. */

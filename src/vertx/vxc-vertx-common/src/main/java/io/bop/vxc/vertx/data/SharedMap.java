@@ -32,6 +32,7 @@ import java.util.function.Supplier;
  * context class loader of the calling thread, and then by that of the thread that obtained the map. Thread-safe.
  *
  * <p>If the {@code nearCache} setting names the map, {@link #get} may be served from memory and is not linearizable.
+ * If {@code defaultTtlMs} names it, each write without a TTL sets that one; otherwise it removes the entry's TTL.
  *
  * <p>It also supports watches, streams and TTL updates:
  *
@@ -47,6 +48,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     private final Contents<K, V> contents;
     private final Classes classes = Classes.ofCaller();
     private final NearCacheConfig nearCache; // null: none
+    private final DefaultTtl defaultTtl;
 
     public SharedMap(ClusterNode node, String name, Values values) {
         this.node = node;
@@ -54,6 +56,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         this.values = values;
         this.contents = new Contents<>(name, values);
         this.nearCache = node.config().nearCache(name);
+        this.defaultTtl = new DefaultTtl(node.config().defaultTtlMs(name));
     }
 
     /**
@@ -166,7 +169,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> put(K key, V value) {
-        return write(key, value, VxcMap::put, (keyBytes, none) -> null);
+        return write(key, value, defaultTtl::put, (keyBytes, none) -> null);
     }
 
     @Override
@@ -176,7 +179,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> putIfAbsent(K key, V value) {
-        return write(key, value, VxcMap::putIfAbsent, contents::value);
+        return write(key, value, defaultTtl::putIfAbsent, contents::value);
     }
 
     @Override
@@ -196,7 +199,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> replace(K key, V value) {
-        return write(key, value, VxcMap::replace, contents::before);
+        return write(key, value, defaultTtl::replace, contents::before);
     }
 
     @Override
@@ -208,7 +211,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue) {
         return change(call -> {
             byte[] bytes = call.encode(newValue);
-            return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes));
+            return call.ifMatches(key, oldValue,
+                    (map, keyBytes, old) -> defaultTtl.replaceIf(map, keyBytes, old, bytes));
         });
     }
 
@@ -239,7 +243,10 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value, ttlMs));
     }
 
-    /** Removes the entry's TTL, so that it never expires. Otherwise like {@link #setTtl}. */
+    /**
+     * Removes the entry's TTL, including a default one, so that it does not expire unless it is written again.
+     * Otherwise like {@link #setTtl}.
+     */
     public Future<Boolean> removeTtl(K key) {
         return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value));
     }

@@ -39,12 +39,14 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     private final Values values;
     private final Contents<K, V> contents;
     private final Classes classes = Classes.ofCaller();
+    private final DefaultTtl defaultTtl;
 
     public SyncMap(ClusterNode node, String name, Values values) {
         this.node = node;
         this.name = name;
         this.values = values;
         this.contents = new Contents<>(name, values);
+        this.defaultTtl = new DefaultTtl(node.config().defaultTtlMs(name));
     }
 
     // ---- single requests ----
@@ -62,7 +64,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     @Override
     public V put(K key, V value) {
         node.haInfoPut(name, key, value);
-        return run(call -> call.send(key, value, VxcMap::getAndPut, contents::before));
+        return run(call -> call.send(key, value, defaultTtl::getAndPut, contents::before));
     }
 
     @Override
@@ -83,12 +85,12 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     @Override
     public V putIfAbsent(K key, V value) {
-        return run(call -> call.send(key, value, VxcMap::putIfAbsent, contents::value));
+        return run(call -> call.send(key, value, defaultTtl::putIfAbsent, contents::value));
     }
 
     @Override
     public V replace(K key, V value) {
-        return run(call -> call.send(key, value, VxcMap::replace, contents::before));
+        return run(call -> call.send(key, value, defaultTtl::replace, contents::before));
     }
 
     // ---- conditional writes ----
@@ -102,7 +104,8 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     public boolean replace(K key, V oldValue, V newValue) {
         return run(call -> {
             byte[] bytes = call.encode(newValue);
-            return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes));
+            return call.ifMatches(key, oldValue,
+                    (map, keyBytes, old) -> defaultTtl.replaceIf(map, keyBytes, old, bytes));
         });
     }
 
@@ -151,9 +154,14 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     /** {@code null} stands for no entry. */
     boolean swap(byte[] key, byte[] expected, byte[] value) {
         if (expected == null) {
-            return value == null || send(map -> map.putIfAbsent(key, value)) == null;
+            return value == null || send(map -> defaultTtl.putIfAbsent(map, key, value)) == null;
         }
-        return send(map -> value == null ? map.removeIf(key, expected) : map.replaceIf(key, expected, value));
+        return send(map -> value == null ? map.removeIf(key, expected)
+                : defaultTtl.replaceIf(map, key, expected, value));
+    }
+
+    void store(byte[] key, byte[] value) {
+        send(map -> defaultTtl.put(map, key, value));
     }
 
     // ---- views ----

@@ -224,8 +224,7 @@ final class SyncViews<K, V> {
 
         @Override
         public V setValue(V value) {
-            byte[] bytes = map.encode(value);
-            map.send(stored -> stored.put(key, bytes));
+            map.store(key, map.encode(value));
             return super.setValue(value);
         }
 

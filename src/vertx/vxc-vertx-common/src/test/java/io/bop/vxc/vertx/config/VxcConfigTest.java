@@ -317,7 +317,8 @@ class VxcConfigTest {
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
-                + "nodeLeftWhenSuspended, ephemeral, clusterHost, clusterPublicHost, serialization, server, nearCache"})
+                + "nodeLeftWhenSuspended, ephemeral, clusterHost, clusterPublicHost, serialization, server, nearCache, "
+                + "defaultTtlMs"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));
         assertEquals("unknown key \"" + key + "\" in the given JsonObject: " + hint, e.getMessage());
