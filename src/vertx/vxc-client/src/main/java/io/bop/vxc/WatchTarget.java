@@ -46,6 +46,11 @@ public final class WatchTarget {
         return new WatchTarget(3, utf8(name), null);
     }
 
+    /** Watches one key of a multimap. */
+    public static WatchTarget multimap(String name, byte[] key) {
+        return new WatchTarget(3, utf8(name), Objects.requireNonNull(key, "key"));
+    }
+
     public static WatchTarget counter(String name) {
         return new WatchTarget(4, utf8(name), null);
     }
