@@ -105,6 +105,11 @@ public final class SharedMultimap<K, V> {
         return open(() -> WatchTarget.multimap(name), handler);
     }
 
+    /** Watches one key, like {@link #watch(Handler)}. */
+    public Future<SharedWatch> watch(K key, Handler<MultimapChange<K, V>> handler) {
+        return open(() -> WatchTarget.multimap(name, call().encode(key)), handler);
+    }
+
     private Future<SharedWatch> open(Supplier<WatchTarget> target, Handler<MultimapChange<K, V>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();

@@ -118,6 +118,14 @@ public abstract class SetsAndMultimaps extends Scenario {
     }
 
     @Test
+    void oneKeyOfAMultimapIsWatched() {
+        of(multimap.watch("a", change -> changes.add(change.type() + " " + change.value())));
+        of(Future.all(multimap.put("b", 0), multimap.put("a", 1), multimap.removeKey("b"), multimap.removeKey("a")));
+        of(multimap.put("b", 2).compose(added -> multimap.clear()));
+        awaitChanges("ADDED 1", "KEY_REMOVED null", "CLEARED null");
+    }
+
+    @Test
     void severalPagesAreReadAndStreamed() {
         String padding = String.join("", Collections.nCopies(4096, "x")); // a page holds 256 KiB
         List<Object> all = IntStream.range(0, 200).mapToObj(i -> i + padding).collect(toList());
