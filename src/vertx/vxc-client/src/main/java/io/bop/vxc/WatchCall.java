@@ -5,7 +5,7 @@ import io.bop.vxc.wire.Message;
 /** Adds a watch: its listener hears of events from the answer on, and of those that came before it. */
 final class WatchCall extends ClientCall<Watch> {
     private final Watches watches;
-    private final WatchListener listener;
+    private volatile WatchListener listener;
     private boolean submitted;
 
     WatchCall(VxcClient client, Watches watches, WatchTarget target, WatchListener listener, long timeoutMs) {
@@ -32,6 +32,14 @@ final class WatchCall extends ClientCall<Watch> {
             client.dispatch(watches::refused);
         }
         super.failed(failure);
+    }
+
+    /** Only the response has the id with which the watch can be removed. */
+    @Override
+    protected boolean outlastsTimeout(VxcException failure) {
+        listener = event -> { };
+        client.dispatch(() -> future.completeExceptionally(failure));
+        return true;
     }
 
     @Override

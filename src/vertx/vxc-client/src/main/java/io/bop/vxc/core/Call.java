@@ -34,6 +34,14 @@ public abstract class Call {
 
     protected abstract void failed(VxcException failure);
 
+    /**
+     * Called when a sequenced request times out that may have been executed. A call that must undo its effect reports
+     * the failure to its caller and returns true. It then stays in flight, without a deadline.
+     */
+    protected boolean outlastsTimeout(VxcException failure) {
+        return false;
+    }
+
     /** Whether the core itself has submitted it. Such a call outlasts a denial, because nobody would repeat it. */
     boolean isInternal() {
         return false;

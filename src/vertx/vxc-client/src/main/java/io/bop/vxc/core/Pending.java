@@ -20,7 +20,7 @@ final class Pending {
     final Call call;
     final Kind kind;
     final long sequence; // 0 = not sequenced
-    final long deadlineMs; // Long.MAX_VALUE = none
+    long deadlineMs; // Long.MAX_VALUE = none
     final boolean read;
     final boolean anyNode; // a backup can answer it too
     final boolean repeatable; // may be asked again after a break

@@ -186,8 +186,13 @@ final class RequestQueue {
         } else if (unsent || p.read) {
             fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + search.because()));
         } else {
-            fail(p, VxcException.unknown(VxcError.ETIMEOUT, "timed out waiting for a response; the request may still"
-                    + " take effect" + search.because()));
+            VxcException failure = VxcException.unknown(VxcError.ETIMEOUT, "timed out waiting for a response; the"
+                    + " request may still take effect" + search.because());
+            if (p.sequence != 0 && p.call.outlastsTimeout(failure)) {
+                p.deadlineMs = Long.MAX_VALUE;
+            } else {
+                fail(p, failure);
+            }
         }
     }
 

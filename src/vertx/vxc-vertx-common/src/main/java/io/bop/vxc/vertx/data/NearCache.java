@@ -127,7 +127,7 @@ final class NearCache {
     private Subscription subscribe() {
         Subscription next;
         synchronized (this) {
-            // A request that times out may leave an unused watch in the session, so a retry needs a responsive cluster.
+            // A request that has timed out stays in flight, so a retry needs a responsive cluster.
             if (subscription != null || closed || failing && !freshness.isConfirmedAfter(retryNs)) {
                 return subscription;
             }
