@@ -45,6 +45,7 @@ public class SharedWatch {
     private Handler<Throwable> exceptionHandler;
     private Throwable refusal; // of the renewal, which is being retried; null: none
     private Subscription subscription; // in the current session; null: none
+    private boolean renewing; // events can precede the confirmation, but must not precede its MISSED
     private boolean closed;
     private long waitingBytes;
     private boolean dropping; // a MISSED is waiting, which covers all changes until it is delivered
@@ -120,6 +121,7 @@ public class SharedWatch {
     private void resumed() {
         synchronized (this) {
             refusal = null;
+            renewing = false;
         }
         backoff.reset();
         enqueue(null);
@@ -200,7 +202,7 @@ public class SharedWatch {
     private void enqueue(WatchEvent event) {
         WatchEvent next;
         synchronized (this) {
-            if (closed || dropping) {
+            if (closed || dropping || renewing && event != null) {
                 return;
             }
             next = waitingBytes > 0 && waitingBytes + sizeOf(event) > WAITING_BYTES_MAX ? null : event;
@@ -271,6 +273,9 @@ public class SharedWatch {
         @Override
         public void lost(String reason) {
             lost = true;
+            synchronized (SharedWatch.this) {
+                renewing = true;
+            }
             renew();
         }
     }
