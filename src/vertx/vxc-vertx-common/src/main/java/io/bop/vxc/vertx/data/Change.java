@@ -35,12 +35,20 @@ final class Change<K, V> {
         return event != null && event.value() != null;
     }
 
+    boolean existed() {
+        return event != null && event.existed();
+    }
+
     K key() {
         return event == null || event.key() == null ? null : classes.with(() -> contents.key(event.key()));
     }
 
     V value() {
         return event == null ? null : decode(event.value());
+    }
+
+    V oldValue() {
+        return event == null ? null : decode(event.oldValue());
     }
 
     private V decode(byte[] value) {

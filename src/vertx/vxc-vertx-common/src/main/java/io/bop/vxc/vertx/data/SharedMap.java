@@ -291,6 +291,23 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         return open(() -> WatchTarget.map(name, newCall().encode(key)), MapChange::new, handler);
     }
 
+    /**
+     * Like {@link #watch(Handler)}, but distinguishes added entries from updated ones. It fails with EUNSUPPORTED until
+     * all servers run release 0.3.0 or later and the cluster has migrated to state format 5.
+     *
+     * @param oldValues whether changes carry the {@linkplain EntryChange#oldValue previous value}, which can double
+     *     their size
+     */
+    public Future<MapWatch> watchEntries(boolean oldValues, Handler<EntryChange<K, V>> handler) {
+        return open(() -> WatchTarget.map(name).withChanges(oldValues), EntryChange::new, handler);
+    }
+
+    /** Watches one key, like {@link #watchEntries(boolean, Handler)}. */
+    public Future<MapWatch> watchEntries(K key, boolean oldValues, Handler<EntryChange<K, V>> handler) {
+        return open(() -> WatchTarget.map(name, newCall().encode(key)).withChanges(oldValues), EntryChange::new,
+                handler);
+    }
+
     private <C> Future<MapWatch> open(Supplier<WatchTarget> target, Function<Change<K, V>, C> present,
             Handler<C> handler) {
         Objects.requireNonNull(handler, "handler");

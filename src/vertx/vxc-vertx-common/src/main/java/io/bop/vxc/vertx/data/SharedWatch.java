@@ -226,7 +226,8 @@ public class SharedWatch {
     }
 
     private static int sizeOf(WatchEvent event) {
-        return EVENT_OVERHEAD_BYTES + (event == null ? 0 : length(event.key()) + length(event.value()));
+        return EVENT_OVERHEAD_BYTES
+                + (event == null ? 0 : length(event.key()) + length(event.value()) + length(event.oldValue()));
     }
 
     private static int length(byte[] bytes) {

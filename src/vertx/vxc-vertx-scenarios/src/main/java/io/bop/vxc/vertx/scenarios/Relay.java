@@ -22,6 +22,8 @@ import java.util.function.Function;
 final class Relay implements AutoCloseable {
     /** Returns the error with which a request is answered in place of the server, or {@code null}. */
     volatile Function<Message, VxcError> refusal = request -> null;
+    /** A frame of this kind closes the connection instead of being passed on; null: none. */
+    volatile Kind cutAt;
     /** False makes the server treat the client as one that requests no optional features. */
     volatile boolean features = true;
 
@@ -67,6 +69,9 @@ final class Relay implements AutoCloseable {
         Frame frame = Frame.decode(ByteBuffer.wrap(bytes));
         Kind kind = Kind.of(frame.kind);
         counts.merge(kind, 1, Integer::sum);
+        if (kind == cutAt) {
+            throw new IOException("cut at " + kind);
+        }
         VxcError error = frame.has(Frame.REQUEST) && !frame.has(Frame.PING) ? refusal.apply(frame.message()) : null;
         if (error != null) {
             write(from, Frame.RESPONSE, frame, new Message(Kind.ERROR_REPLY, (long) error.code, 0L, new byte[0]));

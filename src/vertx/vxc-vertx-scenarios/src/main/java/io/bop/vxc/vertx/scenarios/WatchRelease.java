@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** The watches of a verticle are removed from the server when it is undeployed, whatever they are doing. */
 public abstract class WatchRelease extends Scenario {
-    private static final int WATCHES = 4;
+    private static final int WATCHES = 5;
 
     private final List<Object> changes = new CopyOnWriteArrayList<>();
     private Vxcd server;
@@ -56,7 +56,7 @@ public abstract class WatchRelease extends Scenario {
     }
 
     private Future<?> watchAll() {
-        return Future.all(map.watch(changes::add), map.watch("k", changes::add),
+        return Future.join(map.watch(changes::add), map.watch("k", changes::add), map.watchEntries(true, changes::add),
                 node.manager.getSet("s").watch(changes::add), node.manager.getMultimap("m").watch(changes::add));
     }
 
@@ -107,7 +107,7 @@ public abstract class WatchRelease extends Scenario {
         of(node.vertx.undeploy(first));
         awaitWatches(WATCHES);
         of(map.put("k", "v"));
-        Wait.until("the other verticle is notified", () -> changes.size() == 2);
+        Wait.until("the other verticle is notified", () -> changes.size() == 3);
         of(node.vertx.undeploy(worker));
         assertReleased();
         failure(watchAllInVerticle(), 0, "has been undeployed");
@@ -131,6 +131,16 @@ public abstract class WatchRelease extends Scenario {
         of(node.vertx.undeploy(id));
         server.signal("CONT");
         failure(opening, 0, "has been undeployed");
+        assertReleased();
+    }
+
+    @Test
+    void watchesThatAreAddedAfterTheirTimeoutAreReleased() {
+        start(through(server.endpoint()).put("timeoutMs", PROMPT_MS));
+        server.signal("STOP");
+        Future<?> opening = watchAll();
+        failure(opening, PROMPT_MS, "ETIMEOUT");
+        server.signal("CONT");
         assertReleased();
     }
 
