@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import example.Clustered;
 import example.Health;
+import example.Listeners;
 import example.Records;
 import example.Scheduler;
 import example.Shared;
@@ -115,6 +116,21 @@ class ExamplesIT {
             return of(watch.close());
         });
         assertEquals(Arrays.asList("PUT tea 3.20", "PUT tea 3.20"), news);
+    }
+
+    @Test
+    void listenersSetsAndMultimapsWork() {
+        List<String> log = new CopyOnWriteArrayList<>();
+        with(Clustered.given(), vertx -> {
+            of(Listeners.followStock(vertx, log::add));
+            of(vertx.sharedData().getAsyncMap("stock").compose(stock ->
+                    Future.all(stock.put("tea", 1), stock.put("tea", 2), stock.remove("tea"))));
+            assertEquals("[ada]", of(Listeners.enterRoom(vertx, log::add)).toString());
+            of(vertx.sharedData().getCounter("visits").compose(visits -> visits.incrementAndGet()));
+            assertTrue(of(Listeners.forgetVisits(vertx)));
+            return null;
+        });
+        assertEquals(Arrays.asList("added tea: 1", "updated tea: 1 to 2", "removed tea: 2", "ADDED ada"), log);
     }
 
     @Test
