@@ -20,6 +20,7 @@ final class Application implements AutoCloseable {
 
     final Node node;
     final NodeRegistry registry;
+    final DataMirrors mirrors;
     final List<MessageConsumer<String>> consumers = new ArrayList<>();
     final Set<String> received = ConcurrentHashMap.newKeySet();
     private final Links links;
@@ -28,9 +29,11 @@ final class Application implements AutoCloseable {
     Application(Vxcd[] servers, int quorum) {
         links = new Links(servers);
         JsonObject config = links.config().put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
-                .put("timeoutMs", CALL_TIMEOUT_MS).put("ephemeral", "run.*");
+                .put("timeoutMs", CALL_TIMEOUT_MS).put("ephemeral", "run.*")
+                .put("defaultTtlMs", DataMirrors.DEFAULT_TTLS);
         node = Node.of(Node.joining(config, new VertxOptions().setHAEnabled(true).setQuorumSize(quorum)));
         registry = new NodeRegistry(node);
+        mirrors = new DataMirrors(node);
     }
 
     /** Ignores the outcome of the registration, as most applications do. */

@@ -102,6 +102,7 @@ public abstract class Convergence extends Scenario {
             add(steps, "add a consumer", () -> pick(applications).addConsumer(pick(ADDRESSES)));
             add(steps, "publish", () -> pick(applications).node.vertx.eventBus().publish(pick(ADDRESSES), "traffic"));
             add(steps, "lock", this::lock);
+            add(steps, "write shared data", () -> pick(applications).mirrors.work(random));
         }
         for (int i = 0; i < 2; i++) {
             add(steps, "remove a consumer", () -> pick(applications).removeConsumer(random.nextInt(100)));
@@ -238,6 +239,7 @@ public abstract class Convergence extends Scenario {
         await("HA entries", this::runningByNode, () -> applications.get(0).node.haEntries());
         await("registrations", this::liveConsumers, this::registrations);
         applications.forEach(this::assertRoutes);
+        applications.forEach(each -> each.mirrors.assertConverges());
         for (Application application : applications) {
             Wait.until("the lock is free", () -> Wait.of(application.node.locking("contended", Wait.HANG_MS)
                     .onSuccess(FencedLock::release).map(true).otherwise(false).toCompletionStage()));
