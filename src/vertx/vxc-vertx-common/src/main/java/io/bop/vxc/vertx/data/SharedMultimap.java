@@ -113,8 +113,8 @@ public final class SharedMultimap<K, V> {
     private Future<SharedWatch> open(Supplier<WatchTarget> target, Handler<MultimapChange<K, V>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();
-        return SharedWatch.open(new SharedWatch(node,
-                event -> handler.handle(new MultimapChange<>(new Change<>(event, contents, known)))), target);
+        return SharedWatch.open(node, target,
+                event -> handler.handle(new MultimapChange<>(new Change<>(event, contents, known))));
     }
 
     // ---- calls ----

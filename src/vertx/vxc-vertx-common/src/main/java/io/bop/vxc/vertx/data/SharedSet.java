@@ -69,9 +69,8 @@ public final class SharedSet<E> {
     public Future<SharedWatch> watch(Handler<SetChange<E>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();
-        return SharedWatch.open(
-                new SharedWatch(node, event -> handler.handle(new SetChange<>(new Change<>(event, contents, known)))),
-                () -> WatchTarget.set(name));
+        return SharedWatch.open(node, () -> WatchTarget.set(name),
+                event -> handler.handle(new SetChange<>(new Change<>(event, contents, known))));
     }
 
     private ObjectCall<VxcSet> call() {

@@ -21,10 +21,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A subscription to the changes of a map, set or multimap. Its handler runs on the context that created the watch,
- * until {@link #close} is called, the verticle of that context is undeployed or Vert.x closes. If the node's session
- * expires, the watch is renewed in the next session and the handler receives a change of the type {@code MISSED}. It
- * also receives that if the cluster rejects the renewal; see {@link #exceptionHandler}. Thread-safe.
+ * A subscription to the changes of a map, set, multimap or election. Its handler runs on the context that created the
+ * watch, until {@link #close} is called, the verticle of that context is undeployed or Vert.x closes. If the node's
+ * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
+ * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler}. Thread-safe.
  */
 public class SharedWatch {
     /**
@@ -55,6 +55,16 @@ public class SharedWatch {
         this.node = node;
         this.handler = handler;
         context = node.vertx().getOrCreateContext();
+    }
+
+    /**
+     * Opens a watch of undecoded events, for the manager's own classes.
+     *
+     * @param handler receives each event on the caller's context, or {@code null} if events were missed
+     */
+    public static Future<SharedWatch> open(ClusterNode node, Supplier<WatchTarget> target,
+            Consumer<WatchEvent> handler) {
+        return open(new SharedWatch(node, handler), target);
     }
 
     /** Completes when every later change will be delivered. */
@@ -163,7 +173,8 @@ public class SharedWatch {
 
     // ---- closing ----
 
-    private synchronized boolean isClosed() {
+    /** Returns whether the watch has been closed, explicitly or with its verticle. */
+    public synchronized boolean isClosed() {
         return closed;
     }
 

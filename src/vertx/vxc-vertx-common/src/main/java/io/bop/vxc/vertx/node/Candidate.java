@@ -98,7 +98,7 @@ public final class Candidate {
     }
 
     private void campaignAfter(long delayMs) {
-        elections.dispatchAfter(delayMs, () -> campaign(VxcLock.FOREVER));
+        node.dispatchAfter(Math.max(delayMs, 1), () -> campaign(VxcLock.FOREVER));
     }
 
     private void cannotCampaign(Throwable failure) {
@@ -191,7 +191,7 @@ public final class Candidate {
     }
 
     private void warnIfStuck(Leadership term) {
-        elections.dispatchAfter(node.config().sessionTimeoutMs(), () -> {
+        node.dispatchAfter(node.config().sessionTimeoutMs(), () -> {
             if (leadership == term) {
                 log.warn("the singleton verticle of election " + name + " has not finished its "
                         + (starting ? "start" : "stop") + " within sessionTimeoutMs after its leadership ended ("

@@ -675,10 +675,6 @@ public final class ClusterNode {
         return log;
     }
 
-    Sessions sessions() {
-        return sessions;
-    }
-
     Activity activity() {
         return activity;
     }

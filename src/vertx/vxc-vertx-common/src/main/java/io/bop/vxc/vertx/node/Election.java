@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.LockInfo;
+import io.bop.vxc.vertx.data.SharedWatch;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import java.util.Objects;
@@ -45,6 +46,15 @@ public final class Election {
     /** Reads the current leader, or {@code null} if there is none. Any node can, whether or not it is a candidate. */
     public Future<Leader> leader() {
         return Contexts.future(node.vertx(), read());
+    }
+
+    /**
+     * Calls the handler on the caller's context with the current leader, and then whenever it changes; {@code null}
+     * means that there is none. A brief leadership may be skipped. A disconnected node learns nothing until it
+     * reconnects, so use {@link Candidate#isLeader} to decide whether this node may act.
+     */
+    public Future<SharedWatch> watch(Handler<Leader> handler) {
+        return LeaderWatch.open(node, this, name, Objects.requireNonNull(handler, "handler"));
     }
 
     CompletionStage<Leader> read() {

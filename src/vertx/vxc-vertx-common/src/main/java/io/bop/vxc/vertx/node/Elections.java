@@ -124,11 +124,6 @@ final class Elections {
         dispatcher.execute(task);
     }
 
-    /** The task does not run if the node has left by then. */
-    void dispatchAfter(long delayMs, Runnable task) {
-        node.sessions().dispatchAfter(Math.max(delayMs, 1), task);
-    }
-
     <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
         Stages.whenDone(stage, (result, failure) -> dispatch(() -> action.accept(result, failure)));
     }

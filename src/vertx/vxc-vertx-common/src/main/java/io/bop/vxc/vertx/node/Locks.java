@@ -124,7 +124,7 @@ final class Locks {
                 released(lock);
             } else {
                 node.log().warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
-                node.sessions().dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
+                node.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
             }
         });
     }

@@ -6,10 +6,13 @@ import io.bop.vxc.testing.Project;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.node.ClusterMetrics;
+import io.bop.vxc.vertx.node.Leader;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Elections and meters with the server of each earlier release. */
@@ -36,6 +39,10 @@ public abstract class ElectionReleases extends Scenario {
         long token = of(node.locking("lock", 0)).fencingToken();
         assertEquals(token, of(node.manager.election("lock").leader()).fencingToken());
         assertEquals(1, registry.get("vxc.client.calls").tag("operation", "lock_get").timer().count());
+        List<Leader> seen = new CopyOnWriteArrayList<>();
+        of(node.manager.election("other").watch(seen::add));
+        of(node.locking("other", 0));
+        Wait.until("the holder is reported", () -> seen.size() == 2 && seen.get(1).nodeId().equals(node.id()));
 
         server.stop();
         server.start(Project.programs());

@@ -110,6 +110,31 @@ public abstract class Singletons extends Scenario {
     }
 
     @Test
+    void anyNodeObservesTheLeaderAcrossARejoinUntilItsVerticleIsUndeployed() {
+        Node leader = patient();
+        Node observer = patient();
+        List<Leader> seen = new CopyOnWriteArrayList<>();
+        String watcher = of(deployParent(observer, () -> observer.manager.election("job").watch(seen::add)));
+        assertEquals(Collections.singletonList(null), seen);
+        Candidate candidate = of(job.deploy(leader.vertx));
+        Wait.until("the leader is reported", () -> seen.size() == 2);
+        assertEquals(leader(observer), seen.get(1));
+        assertEquals(leader.id(), seen.get(1).nodeId());
+
+        Wait.of(operator.cluster().expireSession(observer.session(operator).session()));
+        of(candidate.close());
+        Wait.until("its departure is reported", () -> seen.size() == 3);
+        assertNull(seen.get(2));
+
+        of(observer.vertx.undeploy(watcher));
+        List<Leader> later = new CopyOnWriteArrayList<>();
+        of(observer.manager.election("job").watch(later::add));
+        of(job.deploy(leader.vertx));
+        Wait.until("another watch reports the next leader", () -> later.size() == 2);
+        assertEquals(3, seen.size());
+    }
+
+    @Test
     void aSuccessorWaitsForTheStopOfALeaderThatClosesVertx() {
         Node first = patient();
         Node second = patient();
