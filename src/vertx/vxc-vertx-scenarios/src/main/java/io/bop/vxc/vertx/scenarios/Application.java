@@ -21,12 +21,13 @@ final class Application implements AutoCloseable {
     final Node node;
     final NodeRegistry registry;
     final DataMirrors mirrors;
+    final Campaigner campaigner;
     final List<MessageConsumer<String>> consumers = new ArrayList<>();
     final Set<String> received = ConcurrentHashMap.newKeySet();
     private final Links links;
     private boolean closed;
 
-    Application(Vxcd[] servers, int quorum) {
+    Application(Vxcd[] servers, int quorum, Solo.Group singleton) {
         links = new Links(servers);
         JsonObject config = links.config().put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
                 .put("timeoutMs", CALL_TIMEOUT_MS).put("ephemeral", "run.*")
@@ -34,6 +35,7 @@ final class Application implements AutoCloseable {
         node = Node.of(Node.joining(config, new VertxOptions().setHAEnabled(true).setQuorumSize(quorum)));
         registry = new NodeRegistry(node);
         mirrors = new DataMirrors(node);
+        campaigner = new Campaigner(node, singleton);
     }
 
     /** Ignores the outcome of the registration, as most applications do. */

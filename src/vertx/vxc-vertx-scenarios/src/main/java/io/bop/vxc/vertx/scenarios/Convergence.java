@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bop.vxc.LockInfo;
 import io.bop.vxc.Registration;
 import io.bop.vxc.SessionInfo;
 import io.bop.vxc.VxcClient;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Vert.x nodes on a cluster of three servers go through rounds of random work and faults. After each round the faults
  * are healed, and registrations, routing, HA verticles, locks, sessions, threads and each application's
- * {@link NodeRegistry} must converge. The ephemeral state must last until the final restart.
+ * {@link NodeRegistry}, {@link DataMirrors} and {@link Campaigner} must converge. The ephemeral state must last until
+ * the final restart.
  *
  * <p>{@code VXC_TEST_SEED} fixes the choices but not the timing. {@code VXC_JAVA_CONVERGENCE_ROUNDS} sets the length.
  */
@@ -54,6 +56,7 @@ public abstract class Convergence extends Scenario {
     private final Set<String> known = ConcurrentHashMap.newKeySet();
     private final AtomicInteger unfinished = new AtomicInteger(); // deployments, undeployments and acquires
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+    private final Solo.Group singleton = new Solo.Group("singleton");
     private Vxcd[] servers;
     private VxcClient operator;
     private int quorum;
@@ -82,6 +85,8 @@ public abstract class Convergence extends Scenario {
         }
         assertOutageReportsNoDeparture();
         applications.forEach(Application::close);
+        applications.forEach(each -> each.campaigner.assertNoMeters());
+        assertEquals(Collections.emptyList(), singleton.running);
         applications.clear();
         join();
         assertEquals(Collections.singleton(applications.get(0).node.id()), keys(NodeRegistry.MAP));
@@ -113,6 +118,7 @@ public abstract class Convergence extends Scenario {
         }
         add(steps, "heal", () -> pick(applications).heal());
         add(steps, "expire sessions", this::expireSessions);
+        add(steps, "step down", () -> singleton.running.forEach(solo -> solo.leadership.stepDown()));
         add(steps, "fail over", this::failOver);
         add(steps, "save a snapshot", this::saveSnapshot);
         if (restore) {
@@ -139,7 +145,7 @@ public abstract class Convergence extends Scenario {
     // ---- work ----
 
     private void join() {
-        applications.add(closing(new Application(servers, quorum)));
+        applications.add(closing(new Application(servers, quorum, singleton)));
     }
 
     private void deploy(Application application, String kind) {
@@ -244,9 +250,14 @@ public abstract class Convergence extends Scenario {
             Wait.until("the lock is free", () -> Wait.of(application.node.locking("contended", Wait.HANG_MS)
                     .onSuccess(FencedLock::release).map(true).otherwise(false).toCompletionStage()));
         }
-        await("held locks", () -> 0L, () -> sessions().stream().mapToLong(SessionInfo::locksHeld).sum());
-        Wait.until("a node has one session besides its own", () -> sessions().size() <= 2 * APPLICATIONS);
-        Wait.until("and one thread for each", () -> clientThreads() <= threads + 2 * APPLICATIONS);
+        Campaigner.assertOneLeader(singleton,
+                applications.stream().map(each -> each.campaigner).collect(Collectors.toList()));
+        applications.forEach(each -> each.campaigner.assertMeters(APPLICATIONS));
+        await("held locks", () -> 1L, () -> sessions().stream().mapToLong(SessionInfo::locksHeld).sum());
+        await("waiting candidates", () -> APPLICATIONS - 1L,
+                () -> Wait.of(operator.lock(singleton.name).info()).map(LockInfo::waiting).orElse(0L));
+        Wait.until("a node has three sessions", () -> sessions().size() <= 3 * APPLICATIONS);
+        Wait.until("and one thread for each", () -> clientThreads() <= threads + 3 * APPLICATIONS);
         await("HA verticles by kind", deployed::toString, this::runningByKind);
     }
 
