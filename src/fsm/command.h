@@ -29,7 +29,7 @@ enum {
     VXC_FORMAT_DELTAS = 2,    /* one row per registration; events contain changes */
     VXC_FORMAT_ACCESS = 3,    /* monitor grants, wildcard names, refused keys, tenant limits */
     VXC_FORMAT_SITES = 4,     /* sites of members, failovers */
-    VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy maps and counters */
+    VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy ephemeral objects */
     VXC_FORMAT_TOPOLOGY = 5,  /* the intended topology */
     VXC_FORMAT_LATEST = VXC_FORMAT_EPHEMERAL,
     VXC_FORMAT_LATEST_PEER_VERSION = 6, /* members that support it speak this peer protocol */

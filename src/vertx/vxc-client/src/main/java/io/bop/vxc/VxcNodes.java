@@ -46,8 +46,8 @@ public final class VxcNodes extends Handle<VxcNodes> {
     }
 
     /**
-     * Like {@link #joinWithView}, for a node that has just started: if the registry was empty, the ephemeral maps and
-     * counters are destroyed in the same atomic step.
+     * Like {@link #joinWithView}, for a node that has just started: if the registry was empty, the ephemeral maps,
+     * sets, multimaps and counters are destroyed in the same atomic step.
      *
      * <p>It fails with {@code ECONFLICT} until the cluster knows whether any earlier node is alive; retry for up to
      * their session timeout. It fails with {@code EUNSUPPORTED} or {@code EKIND} until all servers run release 0.3.0 or

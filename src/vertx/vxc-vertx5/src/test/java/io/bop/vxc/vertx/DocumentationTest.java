@@ -8,6 +8,8 @@ class DocumentationTest {
     @Test
     void theShownCodeIsCompiledAndRun() {
         Documentation.verify("docs/developers/vertx.md");
+        Documentation.verify("docs/developers/migration.md");
+        Documentation.verify("docs/reference/vertx.md");
     }
 
     @Test

@@ -9,11 +9,15 @@ import example.Listeners;
 import example.Records;
 import example.Scheduler;
 import example.Shared;
+import example.Singleton;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
 import io.bop.vxc.testing.SharedVxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.MapWatch;
+import io.bop.vxc.vertx.node.Leader;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
@@ -32,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The programs of docs/developers/vertx.md. */
+/** The programs that the Vert.x pages of the manual show. */
 class ExamplesIT {
     @BeforeEach
     void tellTheEndpoint() {
@@ -131,6 +135,24 @@ class ExamplesIT {
             return null;
         });
         assertEquals(Arrays.asList("added tea: 1", "updated tea: 1 to 2", "removed tea: 2", "ADDED ada"), log);
+    }
+
+    @Test
+    void aSingletonAnswersWithItsToken() {
+        List<String> log = new CopyOnWriteArrayList<>();
+        MeterRegistry registry = new SimpleMeterRegistry();
+        with(Clustered.given(), vertx -> {
+            Singleton.measure(vertx, registry);
+            of(Singleton.observe(vertx, log::add));
+            assertTrue(of(Singleton.deploy(vertx)).isLeader());
+            Leader leader = of(BopClusterManager.of(vertx).election("billing").leader());
+            assertEquals(leader.fencingToken(), of(vertx.eventBus().request("billing", "")).body());
+            Wait.until("the leader is reported", () -> log.equals(Arrays.asList("no leader", leader.nodeId())));
+            of(of(Singleton.campaign(vertx, log::add)).close());
+            Wait.until("the end is reported", () -> log.contains("no longer the leader: the candidate was closed"));
+            assertEquals(1, registry.get("vxc.client.members").gauge().value());
+            return null;
+        });
     }
 
     @Test

@@ -81,7 +81,7 @@ final class SystemProperties {
                 .min(Comparator.comparingInt(path -> Schema.distance(key, path)))
                 .orElseGet(() -> Schema.nearest(key, known));
         return nearest != null ? "did you mean " + PREFIX + nearest + "?"
-                : "expected " + PREFIX + "KEY with a key of " + VxcConfig.FILE + " (see docs/developers/vertx.md)";
+                : "expected " + PREFIX + "KEY with a key of " + VxcConfig.FILE + " (see docs/reference/vertx.md)";
     }
 
     private static String lastName(String path) {
