@@ -2,7 +2,6 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.CallObserver;
 import io.bop.vxc.VxcException;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
@@ -18,7 +17,7 @@ final class Activity implements CallObserver {
     final LongAdder sessionLosses = new LongAdder();
     final LongAdder lockSessionLosses = new LongAdder();
     final LongAdder lockWaiters = new LongAdder();
-    final List<Observer> observers = new CopyOnWriteArrayList<>();
+    final CopyOnWriteArrayList<Observer> observers = new CopyOnWriteArrayList<>();
 
     @Override
     public void completed(String operation, long durationNs, VxcException failure) {

@@ -11,7 +11,6 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,7 +21,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
@@ -32,6 +33,8 @@ import java.util.function.ToDoubleFunction;
  */
 final class Meters implements Activity.Observer {
     private static final String PREFIX = "vxc.client.";
+    /** Samples that wait for their meter to be registered. Further ones are dropped, to bound the memory. */
+    private static final int BACKLOG_MAX = 65_536;
     /** By registry and tags, which identify a meter. Also guards {@link #users} and {@link #hooks}. */
     private static final Map<List<Object>, Meters> BOUND = new HashMap<>();
 
@@ -40,8 +43,10 @@ final class Meters implements Activity.Observer {
     private final Tags tags;
     private final Map<String, Timer> calls = new ConcurrentHashMap<>(); // by operation
     private final Map<String, Counter> failures = new ConcurrentHashMap<>(); // by operation and error
-    private final Map<String, Timer> lockWaits = new HashMap<>(); // by outcome; constant after bind
-    private final List<Meter> registered = new ArrayList<>(); // guarded by this
+    private final Map<String, Timer> lockWaits = new ConcurrentHashMap<>(); // by outcome
+    private final Set<Meter> registered = new HashSet<>(); // guarded by this
+    private final OrderedThread registrar = new OrderedThread("meters", this::disable);
+    private final AtomicInteger backlog = new AtomicInteger();
     private final Set<Runnable> hooks = new HashSet<>(); // see ClusterNode.onUndeploy
     private int users;
     private boolean removed; // guarded by this
@@ -56,11 +61,12 @@ final class Meters implements Activity.Observer {
     static Meters acquire(ClusterNode node, MeterRegistry registry, Tags tags) {
         synchronized (BOUND) {
             Meters meters = BOUND.computeIfAbsent(Arrays.asList(registry, tags),
-                    key -> new Meters(node, registry, tags).bind());
+                    key -> new Meters(node, registry, tags));
             if (meters.node != node) {
                 throw new IllegalStateException("node " + meters.node.id() + " already has meters with the tags " + tags
                         + " in this registry: give the ClusterMetrics of each Vert.x instance different tags");
             }
+            meters.bind();
             meters.users++;
             return meters;
         }
@@ -81,7 +87,10 @@ final class Meters implements Activity.Observer {
         });
     }
 
-    private Meters bind() {
+    /** May be repeated, which restores the meters that the application has removed from the registry. */
+    private void bind() {
+        calls.clear();
+        failures.clear();
         Activity activity = node.activity();
         for (ConnectionState state : ConnectionState.values()) {
             gauge("connection.state", "1 for the current connection state of the node, 0 for the others",
@@ -99,12 +108,12 @@ final class Meters implements Activity.Observer {
         for (String outcome : Arrays.asList("acquired", "timeout", "failed")) {
             lockWaits.put(outcome, timer("lock.waits", "Time from a lock request to its outcome", "outcome", outcome));
         }
-        activity.observers.add(this);
-        return this;
+        activity.observers.addIfAbsent(this);
     }
 
     private synchronized void remove() {
         removed = true;
+        registrar.retire();
         node.activity().observers.remove(this);
         registered.forEach(registry::remove);
     }
@@ -115,14 +124,14 @@ final class Meters implements Activity.Observer {
     public void completed(String operation, long durationNs, VxcException failure) {
         try {
             if (!operation.equals("lock_acquire")) { // its duration is the wait for another holder
-                lookUp(calls, operation, () -> timer("calls", "Latency of requests to vxcd", "operation", operation))
-                        .record(durationNs, TimeUnit.NANOSECONDS);
+                record(calls, operation, () -> timer("calls", "Latency of requests to vxcd", "operation", operation),
+                        timer -> timer.record(durationNs, TimeUnit.NANOSECONDS));
             }
             if (failure != null && failure.error() != VxcError.ECANCELED) {
                 String error = failure.error().name();
-                lookUp(failures, operation + " " + error, () -> keep(Counter.builder(PREFIX + "call.failures")
+                record(failures, operation + " " + error, () -> keep(Counter.builder(PREFIX + "call.failures")
                         .description("Requests to vxcd that failed").tags(tags)
-                        .tags("operation", operation, "error", error).register(registry))).increment();
+                        .tags("operation", operation, "error", error).register(registry)), Counter::increment);
             }
         } catch (RuntimeException e) {
             disable(e);
@@ -140,16 +149,26 @@ final class Meters implements Activity.Observer {
     }
 
     /** A registry or a meter filter that throws must not fail the call or the I/O thread. */
-    private void disable(RuntimeException cause) {
+    private void disable(Throwable cause) {
         if (node.activity().observers.remove(this)) {
             node.log().error("calls and lock waits are no longer measured, because the meter registry failed", cause);
         }
     }
 
-    /** Unlike {@code computeIfAbsent} of Java 8, it takes no lock if the meter exists. */
-    private static <M> M lookUp(Map<String, M> meters, String key, Supplier<M> register) {
+    /** Registering runs the application's listeners, which must not block the I/O thread that renews the session. */
+    private <M> void record(Map<String, M> meters, String key, Supplier<M> register, Consumer<M> sample) {
         M meter = meters.get(key);
-        return meter != null ? meter : meters.computeIfAbsent(key, absent -> register.get());
+        if (meter != null) {
+            sample.accept(meter);
+        } else if (backlog.get() < BACKLOG_MAX) {
+            backlog.incrementAndGet();
+            registrar.execute(() -> {
+                backlog.decrementAndGet();
+                M registered = register.get(); // it returns the existing meter
+                meters.put(key, registered);
+                sample.accept(registered);
+            });
+        }
     }
 
     // ---- registering ----

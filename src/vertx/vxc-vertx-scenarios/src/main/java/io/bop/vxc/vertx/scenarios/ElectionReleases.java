@@ -38,7 +38,8 @@ public abstract class ElectionReleases extends Scenario {
 
         long token = of(node.locking("lock", 0)).fencingToken();
         assertEquals(token, of(node.manager.election("lock").leader()).fencingToken());
-        assertEquals(1, registry.get("vxc.client.calls").tag("operation", "lock_get").timer().count());
+        Wait.until("the call is measured",
+                () -> registry.find("vxc.client.calls").tag("operation", "lock_get").timer() != null);
         List<Leader> seen = new CopyOnWriteArrayList<>();
         of(node.manager.election("other").watch(seen::add));
         of(node.locking("other", 0));

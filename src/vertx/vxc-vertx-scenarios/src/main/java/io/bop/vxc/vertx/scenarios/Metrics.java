@@ -21,6 +21,7 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -43,22 +44,29 @@ public abstract class Metrics extends Scenario {
         return value(registry, name, tags);
     }
 
+    /** The meters of an operation are registered in the background. */
+    private void await(double expected, String name, String... tags) {
+        Wait.until(name + " is " + expected,
+                () -> registry.find("vxc.client." + name).tags(tags).meter() != null && value(name, tags) == expected);
+    }
+
     @Test
     void callsAreTimedByOperationWhateverTheirNames() {
         Node node = measured(config(alone()));
         node.put("map", "k", "v");
         of(node.adding("counter"));
         of(node.locking("lock", 0));
+        await(1, "calls", "operation", "counter_add");
         int meters = registry.getMeters().size();
         for (int i = 0; i < 99; i++) {
             node.put("map " + i, "k" + i, "v");
             of(node.adding("counter " + i));
             of(node.locking("lock " + i, 0));
         }
+        await(100, "calls", "operation", "map_put");
         Timer puts = registry.get("vxc.client.calls").tag("operation", "map_put").timer();
-        assertEquals(100, puts.count());
         assertTrue(puts.totalTime(TimeUnit.NANOSECONDS) > 0);
-        assertEquals(100, value("calls", "operation", "counter_add"));
+        await(100, "calls", "operation", "counter_add");
         assertEquals(meters, registry.getMeters().size());
         assertNull(registry.find("vxc.client.call.failures").meter());
     }
@@ -70,7 +78,7 @@ public abstract class Metrics extends Scenario {
         assertEquals(1, value("connection.state", "state", "connected"));
         server.kill();
         failure(node.getting("map", "k"), 2000, "ETIMEOUT");
-        assertEquals(1, value("call.failures", "operation", "map_get", "error", "ETIMEOUT"));
+        await(1, "call.failures", "operation", "map_get", "error", "ETIMEOUT");
         Wait.until("it is suspended", () -> value("connection.state", "state", "suspended") == 1);
         assertEquals(0, value("connection.state", "state", "connected"));
     }
@@ -131,7 +139,7 @@ public abstract class Metrics extends Scenario {
         System.gc(); // Vert.x 4 holds its hooks weakly, and Micrometer the sources of its gauges
         of(node.vertx.undeploy(first));
         node.put("map", "k", "v");
-        assertEquals(1, value("calls", "operation", "map_put"));
+        await(1, "calls", "operation", "map_put");
         assertEquals(1, value("members"));
         of(node.vertx.undeploy(second));
         node.put("map", "k", "v");
@@ -163,6 +171,32 @@ public abstract class Metrics extends Scenario {
     }
 
     @Test
+    void bindingAgainRestoresTheMetersOfAClearedRegistry() {
+        Node node = measured(config(alone()));
+        node.put("map", "k", "v");
+        await(1, "calls", "operation", "map_put");
+        registry.clear();
+        new ClusterMetrics(node.manager).bindTo(registry);
+        node.put("map", "k", "v");
+        await(1, "calls", "operation", "map_put");
+        await(1, "members");
+    }
+
+    @Test
+    void aRegistryThatBlocksDelaysNoCall() {
+        Node node = measured(config(alone()));
+        CompletableFuture<Void> unblocked = new CompletableFuture<>();
+        registry.config().onMeterAdded(meter -> unblocked.join());
+        try {
+            node.put("map", "k", "v");
+            node.put("map", "k", "v");
+        } finally {
+            unblocked.complete(null);
+        }
+        await(2, "calls", "operation", "map_put");
+    }
+
+    @Test
     void aRegistryThatThrowsFailsNoCall() {
         registry.config().meterFilter(new MeterFilter() {
             @Override
@@ -177,7 +211,7 @@ public abstract class Metrics extends Scenario {
             Node node = measured(config(alone()));
             node.put("map", "k", "v");
             assertEquals("v", of(node.getting("map", "k")));
-            assertEquals(1, said.count("the meter registry failed"));
+            Wait.until("the failure is logged", () -> said.count("the meter registry failed") == 1);
         }
     }
 }
