@@ -34,11 +34,11 @@ final class GuardedSingleton extends AbstractVerticle {
     public void start() throws IOException {
         guard = FileChannel.open(directory.resolve("guard"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         boolean alone = (latest == null || !latest.running) && guard.tryLock() != null;
-        running = true;
-        latest = this;
         String line = (alone ? "start " : "overlap ") + leadership.fencingToken() + "\n";
         Files.write(directory.resolve(JOURNAL), line.getBytes(StandardCharsets.UTF_8), StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
+        running = true;
+        latest = this;
     }
 
     @Override

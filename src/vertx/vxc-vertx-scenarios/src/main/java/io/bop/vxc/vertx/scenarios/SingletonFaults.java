@@ -7,6 +7,7 @@ import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +62,7 @@ public abstract class SingletonFaults extends Scenario {
     }
 
     @Test
-    void aSingletonNeverRunsTwice() throws IOException {
+    void aSingletonNeverRunsTwice() {
         start(APPLICATIONS);
         List<Runnable> faults = Arrays.asList(this::partitionUntilTakeover, this::partitionBriefly, this::killLeader,
                 this::failOver, this::failOverInPartition);
@@ -73,13 +74,21 @@ public abstract class SingletonFaults extends Scenario {
             faults.get(i % faults.size()).run();
         }
         awaitLeader(instances);
-        List<String> journal = Files.readAllLines(folder.resolve(GuardedSingleton.JOURNAL));
+        List<String> journal = journal();
         print("%d faults, %d leaderships", count, journal.size());
         assertTrue(journal.size() > count / faults.size() * 2, journal::toString);
         long previous = 0;
         for (String line : journal) {
             assertTrue(line.startsWith("start ") && number(line) > previous, () -> line + " in " + journal);
             previous = number(line);
+        }
+    }
+
+    private List<String> journal() {
+        try {
+            return Files.readAllLines(folder.resolve(GuardedSingleton.JOURNAL));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -140,6 +149,7 @@ public abstract class SingletonFaults extends Scenario {
         Instance successor = awaitLeader(without(paused));
         long next = number(successor.process.ask("leadership"));
         assertTrue(next > token, next + " after " + token);
+        Wait.until("the overlap is detected", () -> journal().contains("overlap " + next));
 
         paused.process.tell("leadership"); // the first thing that it does on waking
         paused.process.goOn();
