@@ -32,7 +32,6 @@ import io.vertx.core.spi.cluster.NodeSelector;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -107,10 +106,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory,
             DeploymentOptions options) {
-        Objects.requireNonNull(factory, "factory");
-        Vertx joined = node().vertx();
-        return campaign(name, options,
-                (leadership, copy) -> joined.deployVerticle(() -> factory.apply(leadership), copy));
+        return this.<Verticle>campaign(name, factory, options, node().vertx()::deployVerticle);
     }
 
     // ---- the life of a node ----

@@ -220,7 +220,8 @@ final class Schema {
         try {
             NamePatterns.checkMapPattern(pattern, "have a default TTL");
             if (ttlMs != null) {
-                expect(!Integer.valueOf(0).equals(ttlMs), "expected null for entries that never expire", ttlMs);
+                expect(!Integer.valueOf(0).equals(ttlMs),
+                        "expected milliseconds from 1, or null for entries that never expire", ttlMs);
                 TTL.check.accept(ttlMs);
             }
         } catch (IllegalArgumentException e) {

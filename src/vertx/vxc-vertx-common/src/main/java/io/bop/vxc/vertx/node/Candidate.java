@@ -6,9 +6,12 @@ import io.bop.vxc.VxcLock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VertxException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
@@ -36,7 +39,7 @@ public final class Candidate {
     private volatile Leadership leadership; // until its verticle has stopped; or null
     private volatile boolean closing;
     // The following are used on the dispatcher.
-    private Runnable unhook;
+    private final List<Runnable> hooks = new ArrayList<>();
     private CompletableFuture<Void> cancelAcquire = new CompletableFuture<>();
     private boolean starting;
     private long pauseMs = PAUSE_MS_MIN;
@@ -72,7 +75,9 @@ public final class Candidate {
     /** The first attempt does not wait, so that the caller learns of a failure or of the first start. */
     CompletionStage<Candidate> open() {
         elections.dispatch(() -> {
-            unhook = node.onUndeploy(context, this::withdrawOnUndeploy);
+            hooks.add(node.onUndeploy(context, this::withdrawOnUndeploy));
+            // Vert.x 4 closes without undeploying a verticle that is still starting. This thread has no verticle.
+            hooks.add(node.onUndeploy(node.vertx().getOrCreateContext(), this::withdrawOnUndeploy));
             campaign(0);
         });
         return opened;
@@ -127,6 +132,7 @@ public final class Candidate {
         starting = true;
         log.info("this node leads election " + name + " with fencing token " + lock.token());
         term.end.thenRun(() -> warnIfStuck(term));
+        lock.lost().thenRun(() -> node.urgentStops().add(term.stopped));
         elections.whenDone(start(term), (id, failure) -> {
             starting = false;
             if (failure != null) {
@@ -153,34 +159,43 @@ public final class Candidate {
     }
 
     private void startFailed(Leadership term, Throwable failure) {
-        term.end.complete("its start failed");
-        if (!closing && opened.completeExceptionally(failure)) {
+        if (!term.isHeld()) { // the likely cause
+            opened.complete(this);
+        } else if (opened.completeExceptionally(failure)) {
             withdraw();
-        } else if (!closing) {
+        } else {
             log.error("the leader of election " + name + " failed to start; campaigning again in " + pauseMs + " ms",
                     failure);
         }
+        term.end.complete(term.lock.isHeld() ? "its start failed" : "the lock was lost");
         stopped(term, pauseMs);
         pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     }
 
-    /** An undeployment fails if another one is in progress, whose {@code stop} may still be running. */
+    /** Completes when the verticle is gone, even if another undeployment has preempted this one. */
     private CompletionStage<Void> stop(String id, CompletionStage<Void> gone) {
         if (id == null) {
             return CompletableFuture.completedFuture(null);
         }
-        boolean deployed = node.vertx().deploymentIDs().contains(id);
-        Stages.whenDone(Stages.of(() -> node.vertx().undeploy(id).toCompletionStage()), (done, failure) -> {
-            if (failure != null && deployed && !closing) {
+        AtomicBoolean childFailed = new AtomicBoolean();
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        Stages.whenDone(Undeployment.run(node.vertx(), id, failure -> {
+            childFailed.set(true);
+            log.error("a child of the singleton verticle of election " + name + " failed to stop", failure);
+        }), (done, failure) -> {
+            if (failure != null && !Undeployment.isPreempted(failure)) {
                 log.error("the singleton verticle of election " + name + " failed to stop", failure);
             }
             elections.checkUndeployments();
         });
-        return gone;
+        // After one child has failed, Vert.x no longer waits for the others, so they get the usual time to stop.
+        gone.thenRun(() -> Threads.after(childFailed.get() ? ClusterNode.AHEAD_MS : 0, () -> stopped.complete(null)));
+        return stopped;
     }
 
     private void stopped(Leadership term, long delayMs) {
         leadership = null;
+        term.stopped.complete(null);
         log.info("this node no longer leads election " + name + ": " + term.end.getNow(null));
         elections.release(term.lock);
         if (closing) {
@@ -235,7 +250,7 @@ public final class Candidate {
     }
 
     private void finish() {
-        unhook.run();
+        hooks.forEach(Runnable::run);
         elections.remove(this);
         opened.completeExceptionally(new VertxException("the campaign in election " + name + " was canceled because its"
                 + " verticle was undeployed or Vert.x closed", true));

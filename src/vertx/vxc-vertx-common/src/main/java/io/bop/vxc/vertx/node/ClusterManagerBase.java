@@ -22,6 +22,8 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -205,15 +207,23 @@ public abstract class ClusterManagerBase {
     }
 
     /** Implements {@code deploySingleton}, whose verticle type differs between Vert.x 4 and 5. */
-    protected Future<Candidate> campaign(String name, DeploymentOptions options,
-            BiFunction<Leadership, DeploymentOptions, Future<String>> deploy) {
+    protected <V> Future<Candidate> campaign(String name, Function<Leadership, ? extends V> factory,
+            DeploymentOptions options, BiFunction<Supplier<V>, DeploymentOptions, Future<String>> deploy) {
         Objects.requireNonNull(name, "name");
+        Objects.requireNonNull(factory, "factory");
+        Objects.requireNonNull(options, "options");
         if (options.isHa() || options.getInstances() != 1) {
             return Future.failedFuture(new IllegalArgumentException("singleton " + name + " must have one instance and"
                     + " no HA, because the election decides where it runs; it may deploy further verticles itself"));
         }
         DeploymentOptions copy = new DeploymentOptions(options);
-        return node().campaign(name, leadership -> deploy.apply(leadership, new DeploymentOptions(copy)));
+        return node().campaign(name, leadership -> deploy.apply(() -> {
+            V verticle = factory.apply(leadership);
+            if (!leadership.isHeld()) {
+                throw new VertxException("the leadership ended while the verticle was being created", true);
+            }
+            return verticle;
+        }, new DeploymentOptions(copy)));
     }
 
     /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */

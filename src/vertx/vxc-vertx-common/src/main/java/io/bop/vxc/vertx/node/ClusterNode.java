@@ -93,6 +93,7 @@ public final class ClusterNode {
     private final Sessions sessions;
     private final Locks locks;
     private final Elections elections;
+    private final UrgentStops urgentStops = new UrgentStops();
     private final Activity activity = new Activity();
     private final NearCaches nearCaches;
     private final Readiness readiness;
@@ -567,7 +568,8 @@ public final class ClusterNode {
 
     /** Removes a registration. It does nothing after leaving, because closing the session has removed it. */
     public CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
-        return isActive() ? registrations.remove(address, registration) : CompletableFuture.completedFuture(null);
+        return isActive() ? urgentStops.unlessUrgent(registrations.remove(address, registration))
+                : CompletableFuture.completedFuture(null);
     }
 
     /**
@@ -673,6 +675,10 @@ public final class ClusterNode {
 
     Log log() {
         return log;
+    }
+
+    UrgentStops urgentStops() {
+        return urgentStops;
     }
 
     Activity activity() {

@@ -8,9 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -28,8 +26,6 @@ import java.util.stream.Collectors;
  * <p>Thread-safe. Vert.x is never called with the monitor held.
  */
 final class HaVerticles {
-    /** Milliseconds that the listeners of a cut-off node wait for its verticles to stop, at most. */
-    private static final long STOP_MS = 500;
     /**
      * Ids of the latest undeployed verticles that the entry lists, so that a node with an outdated copy drops it. Every
      * HA node reads the entry when the membership changes, and this many add 10 KB to it.
@@ -58,6 +54,7 @@ final class HaVerticles {
         boolean identified; // false while it may be part of a failover that is in progress
         boolean superseded;
         long retryMs = RETRY_MS_MIN;
+        CompletableFuture<Void> stopped; // while it is STOPPING
     }
 
     private final String self;
@@ -241,34 +238,32 @@ final class HaVerticles {
     /**
      * Stops all verticles, because another node may start them soon.
      *
-     * @return waits briefly until they have stopped, so that Vert.x finds nothing to suspend
+     * @return completes when they have stopped
      */
-    Runnable cutOff() {
+    CompletableFuture<Void> cutOff() {
         synchronized (this) {
             cutOff = true;
         }
-        CompletableFuture<Void> stopped = stopUnwanted();
-        return () -> {
-            try {
-                stopped.get(STOP_MS, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            } catch (ExecutionException | TimeoutException e) {
-                // the undeployment is in progress, and Vert.x cannot start a second one
-            }
-        };
+        stopUnwanted();
+        synchronized (this) {
+            return CompletableFuture.allOf(select(each -> each.state == State.STOPPING).stream()
+                    .map(each -> each.stopped).toArray(CompletableFuture[]::new));
+        }
     }
 
-    private CompletableFuture<Void> stopUnwanted() {
+    private void stopUnwanted() {
         List<Deployment> unwanted;
         synchronized (this) {
             unwanted = select(each -> each.state == State.RUNNING && (cutOff || each.superseded));
-            unwanted.forEach(each -> each.state = State.STOPPING);
+            for (Deployment each : unwanted) {
+                each.state = State.STOPPING;
+                each.stopped = new CompletableFuture<>();
+            }
         }
-        return CompletableFuture.allOf(unwanted.stream().map(this::stop).toArray(CompletableFuture[]::new));
+        unwanted.forEach(each -> Stages.into(each.stopped, stop(each)));
     }
 
-    private CompletableFuture<Void> stop(Deployment deployment) {
+    private CompletionStage<Void> stop(Deployment deployment) {
         Set<String> deployed = vertx.deploymentIDs();
         Verticle verticle;
         synchronized (this) {
@@ -278,24 +273,18 @@ final class HaVerticles {
                 return CompletableFuture.completedFuture(null);
             }
         }
-        CompletableFuture<Void> end = new CompletableFuture<>();
-        vertx.undeploy(verticle.deploymentId).onComplete(done -> {
-            if (done.cause() instanceof IllegalStateException && isAlreadyUndeployed(done.cause().getMessage())) {
+        CompletionStage<Void> undeployment = Undeployment.run(vertx, verticle.deploymentId,
+                failure -> log.error("a child of HA verticle " + verticle.name + " failed to stop", failure));
+        return undeployment.handle((done, failure) -> {
+            if (Undeployment.isPreempted(failure)) {
                 vanished(deployment);
             } else {
                 log.info("HA verticle " + verticle.name + " was stopped because this node may have lost its cluster"
-                        + " membership"
-                        + (done.failed() ? "; its stop method failed: " + done.cause() : ""));
+                        + " membership" + (failure == null ? "" : "; its stop method failed: " + failure));
                 stopped(deployment);
             }
-            end.complete(null);
+            return null;
         });
-        return end;
-    }
-
-    /** A verticle's own stop method can throw the same exception class. */
-    private static boolean isAlreadyUndeployed(String message) {
-        return "Already undeployed".equals(message) || "Unknown deployment".equals(message);
     }
 
     /**

@@ -22,6 +22,7 @@ final class HighAvailability {
     private final HaRegistry registry;
     private final HaFailover failover;
     private final AtomicBoolean enabled = new AtomicBoolean();
+    private volatile CompletableFuture<Void> returned = new CompletableFuture<>(); // when the node is next back or gone
 
     HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
         this.node = node;
@@ -92,10 +93,16 @@ final class HighAvailability {
 
     // ---- the node's life cycle ----
 
-    /** Stops the verticles. The returned task waits briefly until they have stopped. */
+    /**
+     * Stops the verticles. The returned task waits until they have stopped or the node is back, so that Vert.x does not
+     * suspend them too: it would then restart a second copy.
+     */
     Runnable cutOff() {
         registry.cutOff();
-        return verticles.cutOff();
+        CompletableFuture<Void> stopped = verticles.cutOff();
+        node.urgentStops().add(stopped);
+        CompletableFuture<Object> wait = CompletableFuture.anyOf(stopped, returned);
+        return () -> wait.handle((done, failure) -> null).join();
     }
 
     /**
@@ -141,6 +148,9 @@ final class HighAvailability {
 
     /** The node's membership is certain. Completes after an attempt to publish its entry. */
     CompletionStage<?> back() {
+        CompletableFuture<Void> awaited = returned;
+        returned = new CompletableFuture<>();
+        awaited.complete(null);
         verticles.back();
         registry.back();
         if (verticles.isEnabled()) {
@@ -156,6 +166,7 @@ final class HighAvailability {
 
     /** The node has left the cluster. */
     void close() {
+        returned.complete(null);
         registry.cutOff();
     }
 }

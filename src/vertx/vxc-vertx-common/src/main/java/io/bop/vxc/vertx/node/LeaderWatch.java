@@ -35,8 +35,8 @@ final class LeaderWatch {
 
     static Future<SharedWatch> open(ClusterNode node, Election election, String name, Handler<Leader> handler) {
         LeaderWatch leaders = new LeaderWatch(node, election, handler);
-        leaders.whenDone(SharedWatch.open(node, () -> WatchTarget.lock(name),
-                event -> Contexts.run(leaders.context, leaders::lockChanged)).toCompletionStage(), leaders::start);
+        leaders.whenDone(Stages.of(() -> SharedWatch.open(node, () -> WatchTarget.lock(name),
+                event -> Contexts.run(leaders.context, leaders::lockChanged)).toCompletionStage()), leaders::start);
         return Contexts.future(node.vertx(), leaders.opened);
     }
 

@@ -13,6 +13,8 @@ public final class Leadership {
     final HeldLock lock;
     /** Completes with the reason when the leader must stop. The lock is released only after it has. */
     final CompletableFuture<String> end = new CompletableFuture<>();
+    /** Completes when the leader has stopped. */
+    final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final Vertx vertx;
 
     Leadership(Vertx vertx, HeldLock lock) {

@@ -150,6 +150,39 @@ public abstract class Singletons extends Scenario {
     }
 
     @Test
+    void closingVertxReleasesTheLockOfAParentThatIsStillStarting() {
+        Node first = patient();
+        Node second = patient();
+        deployParent(first, () -> job.deploy(first.vertx).compose(candidate -> Promise.promise().future()));
+        job.awaitStart(0);
+        queue(second, 1);
+        first.close();
+        assertTrue(job.awaitStart(1).isOn(second));
+    }
+
+    @Test
+    void aVerticleDoesNotStartIfItsLeadershipEndsInTheFactory() {
+        Node node = patient();
+        List<Leadership> terms = new CopyOnWriteArrayList<>();
+        List<Long> started = new CopyOnWriteArrayList<>();
+        of(Generation.present().deploySingleton(node.vertx, "job", leadership -> {
+            terms.add(leadership);
+            if (terms.size() == 1) {
+                leadership.stepDown();
+            }
+            return new AbstractVerticle() {
+                @Override
+                public void start() {
+                    started.add(leadership.fencingToken());
+                }
+            };
+        }, new DeploymentOptions()));
+        Wait.until("it starts", () -> !started.isEmpty());
+        assertEquals(2, terms.size());
+        assertEquals(Collections.singletonList(terms.get(1).fencingToken()), started);
+    }
+
+    @Test
     void aLockInDoubtIsKeptUntilTheVerticleHasStopped() {
         Node first = impatient();
         Node second = patient();
