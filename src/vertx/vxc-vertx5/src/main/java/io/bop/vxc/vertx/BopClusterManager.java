@@ -225,7 +225,9 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
         @Override
         public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
-            ContextInternal deployment = ((ContextInternal) context).unwrap();
+            // A context without a verticle may belong to the event bus. A new one closes with Vert.x.
+            ContextInternal deployment = context.deploymentID() != null ? ((ContextInternal) context).unwrap()
+                    : ((VertxInternal) vertx).createEventLoopContext();
             Closeable hook = closed -> release.get().whenComplete((done, failure) -> closed.succeed());
             try {
                 deployment.addCloseHook(hook);

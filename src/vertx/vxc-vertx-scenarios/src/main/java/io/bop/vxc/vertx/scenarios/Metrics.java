@@ -146,6 +146,18 @@ public abstract class Metrics extends Scenario {
         assertEquals(Collections.emptyList(), registry.getMeters());
     }
 
+    /** In Vert.x 5, that callback runs on a context of the event bus, which has its own close hooks. */
+    @Test
+    void metersThatAreBoundWhenVertxHasStartedAreRemovedWhenItCloses() {
+        Node node = closing(of(Node.joining(config(alone())).map(started -> {
+            new ClusterMetrics(started.manager).bindTo(registry);
+            return started;
+        })));
+        assertEquals(1, value("members"));
+        node.close();
+        assertEquals(Collections.emptyList(), registry.getMeters());
+    }
+
     private String deployBinders(Node node) {
         return of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
             @Override

@@ -160,6 +160,17 @@ public abstract class Singletons extends Scenario {
         assertTrue(job.awaitStart(1).isOn(second));
     }
 
+    /** In Vert.x 5, that callback runs on a context of the event bus, which has its own close hooks. */
+    @Test
+    void closingVertxReleasesTheLockOfACampaignThatBeganWhenItHadStarted() {
+        Node first = closing(of(Node.joining(config(server).put("sessionTimeoutMs", Wait.NEVER_MS))
+                .compose(started -> job.deploy(started.vertx).map(started))));
+        Node second = patient();
+        queue(second, 1);
+        first.close();
+        assertTrue(job.awaitStart(1).isOn(second));
+    }
+
     @Test
     void aVerticleDoesNotStartIfItsLeadershipEndsInTheFactory() {
         Node node = patient();
