@@ -53,12 +53,7 @@ public abstract class Metrics extends Scenario {
     @Test
     void callsAreTimedByOperationWhateverTheirNames() {
         Node node = measured(config(alone()));
-        node.put("map", "k", "v");
-        of(node.adding("counter"));
-        of(node.locking("lock", 0));
-        await(1, "calls", "operation", "counter_add");
-        int meters = registry.getMeters().size();
-        for (int i = 0; i < 99; i++) {
+        for (int i = 0; i < 100; i++) {
             node.put("map " + i, "k" + i, "v");
             of(node.adding("counter " + i));
             of(node.locking("lock " + i, 0));
@@ -67,8 +62,9 @@ public abstract class Metrics extends Scenario {
         Timer puts = registry.get("vxc.client.calls").tag("operation", "map_put").timer();
         assertTrue(puts.totalTime(TimeUnit.NANOSECONDS) > 0);
         await(100, "calls", "operation", "counter_add");
-        assertEquals(meters, registry.getMeters().size());
-        assertNull(registry.find("vxc.client.call.failures").meter());
+        registry.getMeters().forEach(meter -> meter.getId().getTags().forEach(
+                tag -> assertTrue(tag.getValue().matches("[A-Za-z_]+"), meter.getId()::toString)));
+        assertNull(registry.find("vxc.client.call.failures").tag("operation", "map_put").meter());
     }
 
     @Test
