@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** Starts the processes of a node. Newer options are passed as variables, which older releases of vxcd ignore. */
 final class Launcher {
@@ -16,6 +19,11 @@ final class Launcher {
     private static final long MEMORY_MIB_MAX = 1024;
     /** The default --memory is the maximum heap divided by this. The heap reflects the container and its operator. */
     private static final int HEAP_DIVISOR = 4;
+    /** The JDK reports ETXTBSY only in the message, whose wording depends on its release. */
+    private static final Pattern TEXT_FILE_BUSY = Pattern.compile("error(=|: )26\\b");
+    /** Milliseconds for which that error is retried: enough for a forked process to execute on a busy machine. */
+    private static final long BUSY_MS_MAX = 5000;
+    private static final long BUSY_RETRY_MS = 10;
     private static final File NULL_DEVICE = Platform.nullDevice();
     /** They are meant for the application: a second JVM with its debug port or heap size would fail. */
     private static final String JVM_VARIABLES = "(?i)JAVA_TOOL_OPTIONS|(JDK|OPENJ9|IBM)?_JAVA_OPTIONS";
@@ -117,9 +125,28 @@ final class Launcher {
         ClassLoader loader = thread.getContextClassLoader();
         thread.setContextClassLoader(null);
         try {
-            return builder.start();
+            return startWhenWritten(builder);
         } finally {
             thread.setContextClassLoader(loader);
+        }
+    }
+
+    /**
+     * Linux does not execute a file that is open for writing. If another thread starts a process while the program is
+     * being unpacked, that process keeps the file open until it has executed its own program.
+     */
+    private static Process startWhenWritten(ProcessBuilder builder) throws IOException {
+        long begunNs = System.nanoTime();
+        while (true) {
+            try {
+                return builder.start();
+            } catch (IOException e) {
+                if (!TEXT_FILE_BUSY.matcher(String.valueOf(e.getMessage())).find()
+                        || System.nanoTime() - begunNs > TimeUnit.MILLISECONDS.toNanos(BUSY_MS_MAX)) {
+                    throw e;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(BUSY_RETRY_MS));
+            }
         }
     }
 

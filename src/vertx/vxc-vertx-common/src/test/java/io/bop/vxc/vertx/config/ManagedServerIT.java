@@ -17,9 +17,11 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -338,5 +340,20 @@ class ManagedServerIT {
         String message = refused(config);
         assertTrue(Thread.interrupted(), "the interrupt is lost");
         assertEquals("interrupted while waiting for vxcd to start", message);
+    }
+
+    /** As when another thread has forked while the program was being unpacked, and its child has not executed yet. */
+    @Test
+    void aProgramThatIsStillOpenForWritingStartsOnceItIsClosed() throws IOException {
+        Path program = Files.copy(Paths.get(vxcd()), folder.resolve("vxcd"));
+        ServerConfig config =
+                new ServerConfig(program.toString(), folder.resolve("data").toString(), 0, Collections.emptyList());
+        CompletableFuture<ManagedServer> started;
+        try (FileChannel writer = FileChannel.open(program, StandardOpenOption.WRITE)) {
+            assertTrue(writer.isOpen());
+            started = CompletableFuture.supplyAsync(() -> acquire(config));
+            assertThrows(TimeoutException.class, () -> started.get(500, TimeUnit.MILLISECONDS));
+        }
+        put(await(started), "k", "v");
     }
 }
