@@ -1,7 +1,6 @@
 package io.bop.vxc.vertx.data;
 
 import io.bop.vxc.VxcError;
-import io.bop.vxc.VxcException;
 import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
@@ -116,16 +115,12 @@ public class SharedWatch {
             if (failure == null) {
                 resumed();
             } else if (!isClosed() && node.isActive()) {
-                if (Stages.isDeniedOrLimited(failure) || isUnsupported(failure)) {
+                if (Stages.isDeniedOrLimited(failure) || Stages.is(failure, VxcError.EUNSUPPORTED)) {
                     refused(failure);
                 }
                 node.dispatchAfter(backoff.after(failure), this::renew);
             }
         });
-    }
-
-    private static boolean isUnsupported(Throwable failure) {
-        return failure instanceof VxcException && ((VxcException) failure).error() == VxcError.EUNSUPPORTED;
     }
 
     private void resumed() {

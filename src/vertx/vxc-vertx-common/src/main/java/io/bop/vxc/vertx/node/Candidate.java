@@ -46,11 +46,10 @@ public final class Candidate {
     private String obstacle; // the last reason why it could not campaign
 
     /** @param deploy runs on the caller's context, and returns the deployment id or {@code null} if there is none */
-    Candidate(ClusterNode node, Elections elections, Log log, String name,
-            Function<Leadership, Future<String>> deploy) {
+    Candidate(ClusterNode node, Elections elections, String name, Function<Leadership, Future<String>> deploy) {
         this.node = node;
         this.elections = elections;
-        this.log = log;
+        log = node.log();
         this.name = name;
         this.deploy = deploy;
         context = node.vertx().getOrCreateContext();

@@ -139,7 +139,7 @@ public final class ClusterNode {
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
         ha = new HighAvailability(this, log, members, sessions, this::client);
         locks = new Locks(this, Locks.Use.LOCKS);
-        elections = new Elections(this, log, dispatcher, new Locks(this, Locks.Use.ELECTIONS));
+        elections = new Elections(this, dispatcher, new Locks(this, Locks.Use.ELECTIONS));
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
         readiness = new Readiness(config, this::client, server::get);
     }

@@ -26,7 +26,6 @@ final class Elections {
     private static final Pattern WITHOUT_EXCLUSION = Pattern.compile("0[.][12][.].*");
 
     private final ClusterNode node;
-    private final Log log;
     private final Executor dispatcher;
     private final Locks locks;
     private final Set<Candidate> candidates = new HashSet<>(); // guarded by this
@@ -35,9 +34,8 @@ final class Elections {
     private final Map<String, CompletableFuture<Void>> deployments = new HashMap<>(); // by id
     private boolean checking;
 
-    Elections(ClusterNode node, Log log, Executor dispatcher, Locks locks) {
+    Elections(ClusterNode node, Executor dispatcher, Locks locks) {
         this.node = node;
-        this.log = log;
         this.dispatcher = dispatcher;
         this.locks = locks;
     }
@@ -47,7 +45,7 @@ final class Elections {
         if (closed) {
             return Stages.failed(VxcException.failed(VxcError.ECANCELED, "this node has left the cluster"));
         }
-        Candidate candidate = new Candidate(node, this, log, name, deploy);
+        Candidate candidate = new Candidate(node, this, name, deploy);
         candidates.add(candidate);
         return candidate.open();
     }
@@ -86,8 +84,8 @@ final class Elections {
     // ---- deployments ----
 
     /**
-     * Returns a stage that completes when the verticle has stopped, whoever undeploys it. Vert.x has no notification
-     * for that, so the deployments are polled. Called on the dispatcher.
+     * Returns a stage that completes when the verticle has stopped, also if the application undeploys it. Vert.x has
+     * no notification for that, so the deployments are polled. Called on the dispatcher.
      */
     CompletionStage<Void> undeployment(String id) {
         CompletableFuture<Void> gone = new CompletableFuture<>();
@@ -125,6 +123,6 @@ final class Elections {
     }
 
     <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
-        Stages.whenDone(stage, (result, failure) -> dispatch(() -> action.accept(result, failure)));
+        Stages.whenDone(stage, dispatcher, action);
     }
 }

@@ -8,7 +8,7 @@ import io.vertx.core.Handler;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
+import java.util.concurrent.Executor;
 
 /**
  * Reports the leader of an election. A lock's events do not name the holder's node, so each one causes a read. Used on
@@ -18,7 +18,7 @@ final class LeaderWatch {
     private final ClusterNode node;
     private final Election election;
     private final Handler<Leader> handler;
-    private final Context context;
+    private final Executor context;
     private final Backoff backoff = new Backoff();
     private final CompletableFuture<SharedWatch> opened = new CompletableFuture<>();
     private SharedWatch watch;
@@ -30,13 +30,15 @@ final class LeaderWatch {
         this.node = node;
         this.election = election;
         this.handler = handler;
-        context = node.vertx().getOrCreateContext();
+        Context caller = node.vertx().getOrCreateContext();
+        context = task -> Contexts.run(caller, task);
     }
 
     static Future<SharedWatch> open(ClusterNode node, Election election, String name, Handler<Leader> handler) {
         LeaderWatch leaders = new LeaderWatch(node, election, handler);
-        leaders.whenDone(Stages.of(() -> SharedWatch.open(node, () -> WatchTarget.lock(name),
-                event -> Contexts.run(leaders.context, leaders::lockChanged)).toCompletionStage()), leaders::start);
+        CompletionStage<SharedWatch> added = Stages.of(() -> SharedWatch.open(node, () -> WatchTarget.lock(name),
+                event -> leaders.context.execute(leaders::lockChanged)).toCompletionStage());
+        Stages.whenDone(added, leaders.context, leaders::start);
         return Contexts.future(node.vertx(), leaders.opened);
     }
 
@@ -59,13 +61,13 @@ final class LeaderWatch {
     private void read() {
         reading = true;
         changed = false;
-        whenDone(election.read(), (leader, failure) -> {
+        Stages.whenDone(election.read(), context, (leader, failure) -> {
             if (failure != null && opened.completeExceptionally(failure)) {
                 watch.close();
             } else if (watch.isClosed()) {
                 opened.complete(watch);
             } else if (failure != null) {
-                node.dispatchAfter(backoff.after(failure), () -> Contexts.run(context, this::read));
+                node.dispatchAfter(backoff.after(failure), () -> context.execute(this::read));
             } else {
                 report(leader);
             }
@@ -83,9 +85,5 @@ final class LeaderWatch {
             reported = leader;
             handler.handle(leader);
         }
-    }
-
-    private <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
-        Stages.whenDone(stage, (result, failure) -> Contexts.run(context, () -> action.accept(result, failure)));
     }
 }

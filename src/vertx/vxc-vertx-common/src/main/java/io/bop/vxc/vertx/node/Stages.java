@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,6 +31,11 @@ public final class Stages {
     /** Calls the action with the result or the unwrapped failure. */
     public static <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
         stage.whenComplete((result, failure) -> action.accept(result, failure == null ? null : unwrap(failure)));
+    }
+
+    /** The same, but the action runs on the executor. */
+    static <T> void whenDone(CompletionStage<T> stage, Executor executor, BiConsumer<T, Throwable> action) {
+        whenDone(stage, (result, failure) -> executor.execute(() -> action.accept(result, failure)));
     }
 
     /** Returns a future with the same result or the unwrapped failure. */
@@ -93,7 +99,8 @@ public final class Stages {
         return isUnavailable(failure) || isDenied(failure) || is(failure, VxcError.ENOSPC, VxcError.ENOMEM);
     }
 
-    static boolean is(Throwable failure, VxcError... errors) {
+    /** Whether the failure is a {@link VxcException} with one of these codes. False for {@code null}. */
+    public static boolean is(Throwable failure, VxcError... errors) {
         return failure instanceof VxcException && Arrays.asList(errors).contains(((VxcException) failure).error());
     }
 
