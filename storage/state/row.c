@@ -21,11 +21,6 @@ const char *vxc_database_name(enum vxc_database db)
     return names[db];
 }
 
-bool vxc_database_has_objects(enum vxc_database db)
-{
-    return db == VXC_DB_MAPS || db == VXC_DB_SETS || db == VXC_DB_MULTIMAPS;
-}
-
 void vxc_row_key_begin(struct vxc_row_key *key)
 {
     key->size = 0;

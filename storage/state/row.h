@@ -52,7 +52,10 @@ const char *vxc_database_name(enum vxc_database db);
 
 /* True for maps, sets, multimaps: keys are id(8, big-endian) for the header row and
  * id(8) generation(8) user-key for element rows; header values begin with the generation (u64). */
-bool vxc_database_has_objects(enum vxc_database db);
+static inline bool vxc_database_has_objects(enum vxc_database db)
+{
+    return db == VXC_DB_MAPS || db == VXC_DB_SETS || db == VXC_DB_MULTIMAPS;
+}
 
 struct vxc_row_key {
     uint16_t size;

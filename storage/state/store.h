@@ -68,7 +68,6 @@ struct vxc_store_change {
     enum vxc_database db;
     struct vxc_slice key;
     struct vxc_slice value; /* body without checksum; ignored for a delete */
-    uint64_t checksum;      /* vxc_row_checksum of a put */
     bool deleted;
 };
 
@@ -106,12 +105,19 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
                           struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_cursor_close(struct vxc_store_cursor *cursor);
 
-/* Starts a commit of `count` changes in any order, one per row. At most one at a time. The storage
- * thread allocates the changes and calls fill once, which sets each of them; what they point to is
- * borrowed until collected. */
-typedef void (*vxc_store_fill_cb)(void *data, struct vxc_store_change *changes, size_t count);
-void vxc_store_commit(struct vxc_store *store, size_t count, void *data,
-                      const struct vxc_store_meta *meta, vxc_store_fill_cb fill);
+/* The changes of a commit, one per row. The storage thread calls sort once, and then get for the
+ * positions in the order of database and key. It asks for one change at a time, so that a commit
+ * needs little memory of its own. The key of a change may be in `buffer`. */
+struct vxc_store_changes {
+    size_t count;
+    void *data; /* borrowed until the commit is collected */
+    void (*sort)(void *data);
+    struct vxc_store_change (*get)(void *data, size_t at, struct vxc_row_key *buffer);
+};
+
+/* Starts a commit. At most one at a time. */
+void vxc_store_commit(struct vxc_store *store, const struct vxc_store_changes *changes,
+                      const struct vxc_store_meta *meta);
 
 /* True from the start of a commit until it is collected. */
 bool vxc_store_busy(const struct vxc_store *store);

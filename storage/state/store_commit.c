@@ -4,15 +4,12 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/memory.h"
-#include "storage/state/key_sort.h"
 
 /* One LMDB transaction under way. The cursor walks the databases in the order of the sorted
  * changes, so that every leaf page is visited once. */
 struct commit {
     struct vxc_store *store;
-    const struct vxc_store_change *changes;
-    const struct vxc_key_sort_item *order;
+    const struct vxc_store_changes *changes;
     MDB_txn *txn;
     MDB_cursor *cursor; /* of the database being written */
     enum vxc_database db;
@@ -42,9 +39,15 @@ static uint64_t checksum_of(MDB_val value)
     return vxc_load_u64(value.mv_data);
 }
 
-static const struct vxc_store_change *change_at(const struct commit *c, size_t at)
+static uint64_t checksum_of_change(const struct vxc_store_change *change)
 {
-    return &c->changes[c->order[at].index];
+    return vxc_row_checksum(change->db, change->key, change->value);
+}
+
+static struct vxc_store_change change_at(const struct commit *c, size_t at,
+                                         struct vxc_row_key *buffer)
+{
+    return c->changes->get(c->changes->data, at, buffer);
 }
 
 /* ---- rows ---- */
@@ -90,7 +93,7 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
     c->pages += 1 + v.mv_size / c->store->page_size;
     if (rc == 0) {
         *value = v.mv_data;
-        vxc_store_u64(*value, change->checksum);
+        vxc_store_u64(*value, checksum_of_change(change));
         if (change->value.size != 0) {
             memcpy(*value + VXC_ROW_CHECKSUM_SIZE, change->value.data, change->value.size);
         }
@@ -122,7 +125,7 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
     }
     rc = put_row(c, change, c->appending ? MDB_APPEND : 0, &value);
     if (rc == 0) {
-        *sum += change->checksum;
+        *sum += vxc_load_u64(value);
     }
     return rc;
 }
@@ -245,16 +248,20 @@ static bool belongs_to(const struct vxc_store_change *change, const struct vxc_s
 static int commit_elements(struct commit *c, const struct vxc_store_change *header, size_t at,
                            size_t count, uint64_t *digest, size_t *end)
 {
-    for (; at < count && belongs_to(change_at(c, at), header); at++) {
-        const struct vxc_store_change *element = change_at(c, at);
+    for (; at < count; at++) {
+        VXC_UNINITIALIZED struct vxc_row_key buffer;
+        const struct vxc_store_change element = change_at(c, at, &buffer);
         int rc;
 
-        vxc_check(element->key.size >= VXC_ROW_ELEMENT_KEY_MIN);
-        if (header->deleted || vxc_load_be64(element->key.data + VXC_ROW_OBJECT_ID_SIZE) !=
+        if (!belongs_to(&element, header)) {
+            break;
+        }
+        vxc_check(element.key.size >= VXC_ROW_ELEMENT_KEY_MIN);
+        if (header->deleted || vxc_load_be64(element.key.data + VXC_ROW_OBJECT_ID_SIZE) !=
                                    vxc_load_u64(header->value.data)) {
             continue; /* of a generation that is gone: never written, or garbage by now */
         }
-        rc = commit_row(c, element, digest);
+        rc = commit_row(c, &element, digest);
         if (rc != 0) {
             return rc;
         }
@@ -265,9 +272,9 @@ static int commit_elements(struct commit *c, const struct vxc_store_change *head
 
 /* One object: its header, which sorts first, and its elements. The header is written last, when the
  * digest is known; a new one also first, to keep appending in key order. */
-static int commit_object(struct commit *c, size_t at, size_t count, size_t *end)
+static int commit_object(struct commit *c, const struct vxc_store_change *change, size_t at,
+                         size_t count, size_t *end)
 {
-    const struct vxc_store_change *change = change_at(c, at);
     struct header old;
     bool same;
     uint64_t digest;
@@ -298,7 +305,7 @@ static int commit_object(struct commit *c, size_t at, size_t count, size_t *end)
     if (change->deleted) {
         return old.found ? delete_header(c, change->key) : 0;
     }
-    c->sums.total += change->checksum + digest;
+    c->sums.total += checksum_of_change(change) + digest;
     return old.found || digest != 0 ? put_header(c, change, 0, digest) : 0;
 }
 
@@ -415,6 +422,14 @@ static int enter_database(struct commit *c, enum vxc_database db)
     return rc;
 }
 
+static void check_change(const struct vxc_store_change *change)
+{
+    vxc_check((unsigned)change->db < VXC_DB_COUNT && change->db != VXC_DB_GARBAGE);
+    vxc_check(change->key.size > 0 && change->key.size <= VXC_ROW_KEY_SIZE_MAX);
+    vxc_check(change->db != VXC_DB_META || change->key.size < sizeof VXC_STORE_KEY_PREFIX - 1 ||
+              memcmp(change->key.data, VXC_STORE_KEY_PREFIX, sizeof VXC_STORE_KEY_PREFIX - 1) != 0);
+}
+
 static int commit_rows(struct commit *c, size_t count)
 {
     size_t at = 0;
@@ -422,18 +437,20 @@ static int commit_rows(struct commit *c, size_t count)
 
     c->db = VXC_DB_COUNT;
     while (at < count && rc == 0) {
-        const struct vxc_store_change *change = change_at(c, at);
+        VXC_UNINITIALIZED struct vxc_row_key buffer;
+        const struct vxc_store_change change = change_at(c, at, &buffer);
 
-        if (change->db != c->db) {
-            rc = enter_database(c, change->db);
+        check_change(&change);
+        if (change.db != c->db) {
+            rc = enter_database(c, change.db);
             if (rc != 0) {
                 break;
             }
         }
-        if (vxc_database_has_objects(change->db)) {
-            rc = commit_object(c, at, count, &at);
+        if (vxc_database_has_objects(change.db)) {
+            rc = commit_object(c, &change, at, count, &at);
         } else {
-            rc = commit_row(c, change, change->db == VXC_DB_META ? &c->sums.local : &c->sums.total);
+            rc = commit_row(c, &change, change.db == VXC_DB_META ? &c->sums.local : &c->sums.total);
             at++;
         }
     }
@@ -512,52 +529,11 @@ static int begin(struct commit *c, struct vxc_store *store)
     return rc;
 }
 
-/* Order of the changes by database, then key: buckets by database, each sorted by key. */
-static void make_order(struct vxc_store_job *job)
-{
-    size_t starts[VXC_DB_COUNT + 1] = {0};
-    size_t fills[VXC_DB_COUNT];
-
-    job->order = vxc_malloc((job->count + 1) * sizeof *job->order);
-    if (job->order == NULL) {
-        vxc_fatal("out of memory for a commit of %zu rows", job->count);
-    }
-    for (size_t i = 0; i < job->count; i++) {
-        const struct vxc_store_change *change = &job->changes[i];
-
-        vxc_check((unsigned)change->db < VXC_DB_COUNT && change->db != VXC_DB_GARBAGE);
-        vxc_check(change->key.size > 0 && change->key.size <= VXC_ROW_KEY_SIZE_MAX);
-        vxc_check(change->db != VXC_DB_META || change->key.size < sizeof VXC_STORE_KEY_PREFIX - 1 ||
-                  memcmp(change->key.data, VXC_STORE_KEY_PREFIX, sizeof VXC_STORE_KEY_PREFIX - 1) !=
-                      0);
-        starts[change->db + 1]++;
-    }
-    for (int db = 0; db < VXC_DB_COUNT; db++) {
-        starts[db + 1] += starts[db];
-        fills[db] = starts[db];
-    }
-    for (size_t i = 0; i < job->count; i++) {
-        const struct vxc_store_change *change = &job->changes[i];
-
-        job->order[fills[change->db]++] = (struct vxc_key_sort_item){
-            .key = change->key.data, .size = (uint32_t)change->key.size, .index = (uint32_t)i};
-    }
-    for (int db = 0; db < VXC_DB_COUNT; db++) {
-        vxc_key_sort(job->order + starts[db], starts[db + 1] - starts[db]);
-    }
-}
-
 void vxc_store_prepare_job(struct vxc_store_job *job)
 {
-    if (job->changes == NULL) {
-        job->changes = vxc_malloc((job->count + 1) * sizeof *job->changes);
-        if (job->changes == NULL) {
-            vxc_fatal("out of memory for a commit of %zu rows", job->count);
-        }
-        job->fill(job->fill_data, job->changes, job->count);
-    }
-    if (job->order == NULL) {
-        make_order(job);
+    if (!job->sorted) {
+        job->changes.sort(job->changes.data);
+        job->sorted = true;
     }
 }
 
@@ -571,9 +547,8 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     if (rc != 0) {
         return rc;
     }
-    c.changes = job->changes;
-    c.order = job->order;
-    rc = commit_rows(&c, job->count);
+    c.changes = &job->changes;
+    rc = commit_rows(&c, job->changes.count);
     if (rc == 0 && vxc_store_is_paced(store, c.pages - c.pages_spilled)) {
         rc = vxc_store_spill(store, c.txn, c.pages - c.pages_spilled);
     }

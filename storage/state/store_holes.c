@@ -8,6 +8,7 @@
  * of a compaction (store_compact.c), which leaves no holes, the commit waits for one. */
 #include "storage/state/store_internal.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/order.h"
 #include "storage/state/lmdb/pages.h"
@@ -65,11 +66,13 @@ static bool meets_holes(struct vxc_store *store, const struct vxc_store_job *job
         *holes = (struct vxc_store_holes){0};
         return false;
     }
-    for (size_t i = 0; i < job->count; i++) {
-        const uint64_t pages = vxc_pages_for_value(
-            store->page_size, VXC_ROW_CHECKSUM_SIZE + job->changes[i].value.size);
+    for (size_t i = 0; i < job->changes.count; i++) {
+        VXC_UNINITIALIZED struct vxc_row_key buffer;
+        const struct vxc_store_change change = job->changes.get(job->changes.data, i, &buffer);
+        const uint64_t pages =
+            vxc_pages_for_value(store->page_size, VXC_ROW_CHECKSUM_SIZE + change.value.size);
 
-        if (!job->changes[i].deleted && pages > 1) {
+        if (!change.deleted && pages > 1) {
             holes->values++;
             holes->pages += pages;
         }

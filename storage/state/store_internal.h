@@ -36,13 +36,10 @@ struct vxc_store_sums {
 };
 
 struct vxc_store_job {
-    struct vxc_store_change *changes; /* owned; NULL until fill has run */
-    size_t count;
-    void *fill_data;
-    vxc_store_fill_cb fill;
+    struct vxc_store_changes changes;
+    bool sorted;                /* once, for all retries */
     struct vxc_store_meta meta; /* its configuration lies in the buffer below */
     struct vxc_buffer configuration;
-    struct vxc_key_sort_item *order; /* of the changes; made once, kept over retries */
 };
 
 /* What large values have cost since the last compaction (store_holes.c). */
@@ -248,7 +245,7 @@ void vxc_store_free_cursors(struct vxc_store *store);
 
 /* ---- one commit (store_commit.c); return LMDB codes ---- */
 
-/* Lists and sorts the job's changes, unless that is done. */
+/* Sorts the job's changes, unless that is done. */
 void vxc_store_prepare_job(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);

@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/thread.h"
-#include "storage/state/key_sort.h"
 
 enum {
     RETRY_MS = 200,         /* between tries of a commit that met no space */
@@ -52,14 +51,6 @@ static void signal_done(struct vxc_store *store)
 
     (void)written; /* the counter cannot overflow: it is drained by each collect */
     (void)pthread_cond_broadcast(&store->done);
-}
-
-static void free_job(struct vxc_store_job *job)
-{
-    vxc_free(job->order);
-    job->order = NULL;
-    vxc_free(job->changes);
-    job->changes = NULL;
 }
 
 /* ---- dead readers ---- */
@@ -160,7 +151,7 @@ static bool run_commit(struct vxc_store *store)
     }
     store->stats.kept_bytes = store->writer.kept_bytes;
     store->stats.commits_total++;
-    store->stats.rows_total += store->job.count;
+    store->stats.rows_total += store->job.changes.count;
     vxc_latency_add(&store->stats.commits, took);
     store->stats.commit_us_last = took;
     if (took > store->stats.commit_us_max) {
@@ -169,7 +160,6 @@ static bool run_commit(struct vxc_store *store)
     store->stats.garbage_left = store->writer.garbage_left;
     store->stats.live_bytes = store->writer.live_bytes;
     store->digest_done = store->writer.sums.total;
-    free_job(&store->job);
     store->commit_pending = false;
     store->commit_done = true;
     store->renewal_due = vxc_store_wants_renewal(store); /* a busy store has no idle moment */
@@ -209,7 +199,6 @@ static void run_reclaim(struct vxc_store *store)
 /* Its rows are in the log; the next start replays them. */
 static void drop_commit(struct vxc_store *store)
 {
-    free_job(&store->job);
     store->commit_pending = store->awaits_retry = false;
     (void)pthread_cond_broadcast(&store->done);
 }
@@ -343,7 +332,6 @@ void vxc_store_writer_stop(struct vxc_store *store)
         (void)pthread_join(store->thread, NULL);
         store->thread_started = false;
     }
-    free_job(&store->job); /* of a synchronous store that met no space */
 }
 
 /* ---- the loop's side ---- */
@@ -359,18 +347,14 @@ static void submit(struct vxc_store *store)
     }
 }
 
-void vxc_store_commit(struct vxc_store *store, size_t count, void *data,
-                      const struct vxc_store_meta *meta, vxc_store_fill_cb fill)
+void vxc_store_commit(struct vxc_store *store, const struct vxc_store_changes *changes,
+                      const struct vxc_store_meta *meta)
 {
     vxc_check(!store->options.read_only);
-    vxc_check(count <= UINT32_MAX);
     (void)pthread_mutex_lock(&store->mutex);
     vxc_check(!store->commit_pending && !store->commit_done);
-    store->job = (struct vxc_store_job){.count = count,
-                                        .fill_data = data,
-                                        .fill = fill,
-                                        .meta = *meta,
-                                        .configuration = store->job.configuration};
+    store->job = (struct vxc_store_job){
+        .changes = *changes, .meta = *meta, .configuration = store->job.configuration};
     vxc_buffer_clear(&store->job.configuration);
     if (vxc_buffer_append(&store->job.configuration, meta->configuration.data,
                           meta->configuration.size) != 0) {

@@ -155,15 +155,15 @@ static void clear_digest(enum vxc_database db, struct vxc_slice key, uint8_t *bo
     }
 }
 
-static struct vxc_row *copy_stored(enum vxc_database db, struct vxc_slice key,
+static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key,
                                    struct vxc_slice stored)
 {
-    struct vxc_row *row = vxc_row_create(db, key, stored.size);
+    struct vxc_row *row = vxc_row_create(packed, stored.size);
 
     if (stored.size != 0) {
         memcpy(vxc_row_room(row), stored.data, stored.size);
     }
-    clear_digest(db, key, vxc_row_room(row), stored.size);
+    clear_digest(vxc_packed_database(packed), key, vxc_row_room(row), stored.size);
     return row;
 }
 
@@ -192,7 +192,9 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
     }
     while (bytes < table->clean_bytes_max &&
            vxc_store_cursor_next(cursor, &key, &stored, &err) == 0) {
-        const uint64_t hash = vxc_index_hash(&table->index, db, key);
+        VXC_UNINITIALIZED struct vxc_packed_key buffer;
+        const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+        const uint64_t hash = vxc_index_hash(&table->index, packed);
         struct vxc_row **slot = &waiting[count % PREFETCH];
 
         if (stored.size > CACHED_VALUE_MAX) {
@@ -202,7 +204,7 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
             keep(table, *slot, hashes[count % PREFETCH]);
         }
         vxc_index_prefetch_bucket(&table->index, hash);
-        *slot = copy_stored(db, key, stored);
+        *slot = copy_stored(packed, key, stored);
         hashes[count % PREFETCH] = hash;
         bytes += vxc_row_bytes(*slot);
         count++;
@@ -229,8 +231,8 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_store_end_reads(table->store);
 }
 
-static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice key, uint64_t hash,
-                struct vxc_slice *body)
+static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_slice key,
+                uint64_t hash, struct vxc_slice *body)
 {
     struct vxc_error err;
     struct vxc_slice stored;
@@ -241,7 +243,7 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
     err.text[0] = '\0';
     table->misses_total++;
     table->work += MISS_WORK;
-    rv = vxc_store_get(table->store, db, key, &stored, &err);
+    rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
             vxc_table_latch(table, &err);
@@ -253,7 +255,7 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
         *body = stored;
         return 0;
     }
-    row = copy_stored(db, key, stored);
+    row = copy_stored(packed, key, stored);
     keep(table, row, hash);
     row->marks |= VXC_ROW_REFERENCED;
     table->cached_in_turn += vxc_row_bytes(row);
@@ -269,7 +271,9 @@ static void prefetch_oldest(struct vxc_table *table)
 
 void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
-    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, packed);
 
     vxc_index_prefetch_bucket(&table->index, hash);
     if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
@@ -282,16 +286,18 @@ void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body)
 {
-    uint64_t hash = vxc_index_hash(&table->index, db, key);
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, packed);
     struct vxc_row *row;
 
     if (!table->expects_more && table->expected_begin != table->expected_end) {
         prefetch_oldest(table); /* the last keys of a batch have no later calls to do it */
     }
     table->expects_more = false;
-    row = vxc_index_find(&table->index, db, key, hash);
+    row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL) {
-        return load(table, db, key, hash, body);
+        return load(table, packed, key, hash, body);
     }
     table->hits_total++;
     table->work += 1 + row->value_size / VXC_WORK_UNIT_BYTES;
@@ -355,9 +361,9 @@ static void fill_body(struct vxc_row *row, struct vxc_slice head, struct vxc_sli
     row->value_size = (uint32_t)(head.size + tail.size);
 }
 
-static void check_header(struct vxc_row *row)
+static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_row *row)
 {
-    if (vxc_row_is_header((enum vxc_database)row->db, vxc_row_key_of(row))) {
+    if (vxc_row_is_header(db, key)) {
         struct vxc_slice body = vxc_row_value_of(row);
 
         vxc_check(body.size >= VXC_ROW_HEADER_SIZE_MIN);
@@ -368,9 +374,8 @@ static void check_header(struct vxc_row *row)
 /* A row in the hash, dirty, with room for `size` bytes, whose old value is still readable while
  * *graveyard and *outside are not freed. */
 static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
-                                     enum vxc_database db, struct vxc_slice key, uint64_t hash,
-                                     size_t size, struct vxc_row **graveyard,
-                                     struct vxc_row_outside **outside)
+                                     struct vxc_slice packed, uint64_t hash, size_t size,
+                                     struct vxc_row **graveyard, struct vxc_row_outside **outside)
 {
     struct vxc_row *fresh;
 
@@ -388,7 +393,7 @@ static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *ro
         make_dirty(table, row);
         return row;
     }
-    fresh = vxc_row_create(db, key, size);
+    fresh = vxc_row_create(packed, size);
     if (row == NULL) {
         vxc_index_insert(&table->index, fresh, hash);
     } else {
@@ -402,22 +407,24 @@ static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *ro
 void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                    struct vxc_slice head, struct vxc_slice tail)
 {
-    uint64_t hash = vxc_index_hash(&table->index, db, key);
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, packed);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
     table->work += 1 + (head.size + tail.size) / VXC_WORK_UNIT_BYTES;
     settle(table, SETTLE_PER_CHANGE);
-    row = vxc_index_find(&table->index, db, key, hash);
+    row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL || row->deleted) {
         vxc_table_gaps_cut(table, db, key);
     }
-    row = row_for_write(table, row, db, key, hash, head.size + tail.size, &graveyard, &outside);
+    row = row_for_write(table, row, packed, hash, head.size + tail.size, &graveyard, &outside);
     fill_body(row, head, tail);
     row->deleted = 0;
     row->marks |= VXC_ROW_REFERENCED;
-    check_header(row);
+    check_header(db, key, row);
     vxc_free(outside);
     if (graveyard != NULL) {
         vxc_row_free(graveyard);
@@ -426,18 +433,20 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 
 void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
-    uint64_t hash = vxc_index_hash(&table->index, db, key);
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, packed);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
     table->work++;
     settle(table, SETTLE_PER_CHANGE);
-    row = vxc_index_find(&table->index, db, key, hash);
+    row = vxc_index_find(&table->index, packed, hash);
     if (row != NULL && row->deleted) {
         return;
     }
-    row = row_for_write(table, row, db, key, hash, 0, &graveyard, &outside);
+    row = row_for_write(table, row, packed, hash, 0, &graveyard, &outside);
     row->value_size = 0;
     row->deleted = 1;
     vxc_free(outside);
@@ -448,29 +457,33 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 
 /* ---- commits ---- */
 
-/* On the storage thread: frozen rows do not change, and their marks and links are not looked at. */
-static void fill_changes(void *data, struct vxc_store_change *changes, size_t count)
+/* These two run on the storage thread: frozen rows do not change, and their marks are not read. */
+static void sort_changes(void *data)
 {
     struct vxc_batch *batch = data;
 
-    vxc_check(count == batch->count);
-    for (size_t i = 0; i < count; i++) {
-        struct vxc_row *row = batch->rows[i];
-        enum vxc_database db = (enum vxc_database)row->db;
-
-        if (i + PREFETCH < count) {
-            __builtin_prefetch(batch->rows[i + PREFETCH]);
-        }
-        changes[i] = (struct vxc_store_change){
-            .db = db,
-            .key = vxc_row_key_of(row),
-            .deleted = row->deleted != 0,
-        };
-        if (!row->deleted) {
-            changes[i].value = vxc_row_value_of(row);
-            changes[i].checksum = vxc_row_checksum(db, changes[i].key, changes[i].value);
-        }
+    batch->sorted = vxc_malloc((batch->count + 1) * sizeof(struct vxc_row *));
+    vxc_need_memory(batch->sorted != NULL, "a commit");
+    for (size_t i = 0; i < batch->count; i++) {
+        batch->sorted[i] = batch->rows[i];
     }
+    vxc_rows_sort(batch->sorted, batch->count);
+}
+
+static struct vxc_store_change get_change(void *data, size_t at, struct vxc_row_key *buffer)
+{
+    const struct vxc_batch *batch = data;
+    struct vxc_row *row = batch->sorted[at];
+
+    if (at + PREFETCH < batch->count) {
+        vxc_row_prefetch(batch->sorted[at + PREFETCH]);
+    }
+    return (struct vxc_store_change){
+        .db = vxc_packed_database(vxc_row_key_of(row)),
+        .key = vxc_key_unpack(vxc_row_key_of(row), buffer),
+        .value = vxc_row_value_of(row),
+        .deleted = row->deleted != 0,
+    };
 }
 
 static bool same_meta(const struct vxc_store_meta *a, const struct vxc_store_meta *b)
@@ -484,8 +497,9 @@ static bool same_meta(const struct vxc_store_meta *a, const struct vxc_store_met
 static void commit_oldest(struct vxc_table *table)
 {
     struct vxc_batch *batch = table->frozen[0];
+    const struct vxc_store_changes changes = {batch->count, batch, sort_changes, get_change};
 
-    vxc_store_commit(table->store, batch->count, batch, &batch->meta, fill_changes);
+    vxc_store_commit(table->store, &changes, &batch->meta);
 }
 
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta)

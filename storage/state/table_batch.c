@@ -4,6 +4,9 @@
 
 #include "storage/state/key_sort.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 enum {
     ROWS_FIRST = 256,        /* rows of the first allocation of a batch */
     GROUPS_FIRST = 64,       /* buckets; a power of two */
@@ -19,8 +22,7 @@ enum {
 
 struct vxc_view_group {
     struct vxc_view_group *next;
-    enum vxc_database db;
-    uint8_t key[VXC_ROW_ELEMENT_KEY_MIN]; /* id and generation */
+    uint8_t object[VXC_PACKED_OBJECT_SIZE_MAX]; /* view.word_offset bytes */
     struct vxc_view view;
 };
 
@@ -90,6 +92,8 @@ void vxc_batch_drop_views(struct vxc_batch *batch)
         vxc_free(batch->chunks);
         batch->chunks = next;
     }
+    vxc_free(batch->sorted);
+    batch->sorted = NULL;
     vxc_free(batch->groups);
     batch->groups = NULL;
     batch->group_buckets = 0;
@@ -111,14 +115,14 @@ void vxc_batch_free(struct vxc_batch *batch)
 
 /* ---- groups ---- */
 
-/* Splitmix64's finish: ids are small numbers. */
-static size_t group_bucket(const struct vxc_batch *batch, enum vxc_database db, const uint8_t *key)
+static struct vxc_slice object_of(const struct vxc_view_group *group)
 {
-    uint64_t x = vxc_load_be64(key) * 0x9e3779b97f4a7c15u ^ vxc_load_be64(key + 8) ^ (uint64_t)db;
+    return vxc_slice(group->object, group->view.word_offset);
+}
 
-    x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
-    x = (x ^ x >> 27) * 0x94d049bb133111ebu;
-    return (size_t)(x ^ x >> 31) & (batch->group_buckets - 1);
+static size_t group_bucket(const struct vxc_batch *batch, struct vxc_slice object)
+{
+    return (size_t)XXH3_64bits(object.data, object.size) & (batch->group_buckets - 1);
 }
 
 static void grow_groups(struct vxc_batch *batch)
@@ -137,7 +141,7 @@ static void grow_groups(struct vxc_batch *batch)
 
         while (group != NULL) {
             struct vxc_view_group *next = group->next;
-            size_t at = group_bucket(batch, group->db, group->key);
+            size_t at = group_bucket(batch, object_of(group));
 
             group->next = batch->groups[at];
             batch->groups[at] = group;
@@ -147,25 +151,19 @@ static void grow_groups(struct vxc_batch *batch)
     vxc_free(old);
 }
 
-static bool is_group(const struct vxc_view_group *group, enum vxc_database db, const uint8_t *key)
-{
-    return group->db == db && memcmp(group->key, key, sizeof group->key) == 0;
-}
-
-/* The group of the elements whose key begins with these 16 bytes; NULL if there are none. */
-static struct vxc_view_group *find_group(struct vxc_batch *batch, enum vxc_database db,
-                                         const uint8_t *key)
+/* The group of the elements whose key begins with `object`; NULL if there are none. */
+static struct vxc_view_group *find_group(struct vxc_batch *batch, struct vxc_slice object)
 {
     struct vxc_view_group *group = batch->group_last;
 
-    if (group != NULL && is_group(group, db, key)) {
+    if (group != NULL && vxc_slice_equal(object_of(group), object)) {
         return group;
     }
     if (batch->group_buckets == 0) {
         return NULL;
     }
-    group = batch->groups[group_bucket(batch, db, key)];
-    while (group != NULL && !is_group(group, db, key)) {
+    group = batch->groups[group_bucket(batch, object)];
+    while (group != NULL && !vxc_slice_equal(object_of(group), object)) {
         group = group->next;
     }
     if (group != NULL) {
@@ -174,10 +172,9 @@ static struct vxc_view_group *find_group(struct vxc_batch *batch, enum vxc_datab
     return group;
 }
 
-static struct vxc_view_group *find_or_add_group(struct vxc_batch *batch, enum vxc_database db,
-                                                const uint8_t *key)
+static struct vxc_view_group *find_or_add_group(struct vxc_batch *batch, struct vxc_slice object)
 {
-    struct vxc_view_group *group = find_group(batch, db, key);
+    struct vxc_view_group *group = find_group(batch, object);
     size_t at;
 
     if (group != NULL) {
@@ -187,10 +184,9 @@ static struct vxc_view_group *find_or_add_group(struct vxc_batch *batch, enum vx
         grow_groups(batch);
     }
     group = allocate(batch, sizeof *group);
-    group->db = db;
-    memcpy(group->key, key, sizeof group->key);
-    group->view = (struct vxc_view){.word_offset = sizeof group->key};
-    at = group_bucket(batch, db, key);
+    memcpy(group->object, object.data, object.size);
+    group->view = (struct vxc_view){.word_offset = (unsigned)object.size};
+    at = group_bucket(batch, object);
     group->next = batch->groups[at];
     batch->groups[at] = group;
     batch->group_count++;
@@ -222,7 +218,8 @@ static void take_in(struct vxc_batch *batch, struct vxc_view *view);
 
 size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
 {
-    enum vxc_database db = (enum vxc_database)row->db;
+    const enum vxc_database db = vxc_packed_database(vxc_row_key_of(row));
+    const struct vxc_slice object = vxc_packed_object(vxc_row_key_of(row));
     size_t sorted = 0;
 
     if (batch->count == batch->capacity) {
@@ -243,8 +240,8 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
             take_in(batch, &batch->views[db]);
         }
         add_pending(batch, &batch->views[db], row);
-    } else if (row->key_size >= VXC_ROW_ELEMENT_KEY_MIN) {
-        add_pending(batch, &find_or_add_group(batch, db, row->data)->view, row);
+    } else if (object.size != 0) {
+        add_pending(batch, &find_or_add_group(batch, object)->view, row);
     }
     return sorted;
 }
@@ -333,18 +330,10 @@ static void insert_row(struct vxc_batch *batch, struct vxc_view *view, struct vx
     link_node(batch, view, row, links);
 }
 
-/* Many rows: sorted first. Into an empty view they are appended without any search. */
-static void insert_many(struct vxc_batch *batch, struct vxc_view *view, struct vxc_row **rows,
-                        size_t count)
+void vxc_rows_sort(struct vxc_row **rows, size_t count)
 {
-    struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
-    struct vxc_key_sort_item *items;
-    bool empty = view->height == 0;
+    struct vxc_key_sort_item *items = vxc_malloc((count + 1) * sizeof *items);
 
-    if (count == 0) {
-        return;
-    }
-    items = vxc_malloc(count * sizeof *items);
     if (items == NULL) {
         out_of_memory();
     }
@@ -352,24 +341,36 @@ static void insert_many(struct vxc_batch *batch, struct vxc_view *view, struct v
         if (i + PREFETCH < count) {
             __builtin_prefetch(rows[i + PREFETCH]);
         }
-        items[i] = (struct vxc_key_sort_item){
-            .key = rows[i]->data, .size = rows[i]->key_size, .index = (uint32_t)i};
+        items[i] = (struct vxc_key_sort_item){.key = rows[i]->data, .size = rows[i]->key_size};
     }
     vxc_key_sort(items, count);
+    for (size_t i = 0; i < count; i++) {
+        rows[i] = (struct vxc_row *)((uintptr_t)items[i].key - offsetof(struct vxc_row, data));
+    }
+    vxc_free(items);
+}
+
+/* Many rows: sorted first. Into an empty view they are appended without any search. */
+static void insert_many(struct vxc_batch *batch, struct vxc_view *view, struct vxc_row **rows,
+                        size_t count)
+{
+    struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    bool empty = view->height == 0;
+
+    vxc_rows_sort(rows, count);
     for (unsigned level = 0; level < VXC_VIEW_HEIGHT_MAX; level++) {
         links[level] = &view->tower[level];
     }
     for (size_t i = 0; i < count; i++) {
         if (i + PREFETCH < count) {
-            __builtin_prefetch(items[i + PREFETCH].key);
+            __builtin_prefetch(rows[i + PREFETCH]);
         }
         if (empty) {
-            link_node(batch, view, rows[items[i].index], links);
+            link_node(batch, view, rows[i], links);
         } else {
-            insert_row(batch, view, rows[items[i].index]);
+            insert_row(batch, view, rows[i]);
         }
     }
-    vxc_free(items);
 }
 
 static void copy_pending(const struct vxc_view *view, struct vxc_row **rows)
@@ -430,7 +431,7 @@ static void take_in_whole(struct vxc_batch *batch, enum vxc_database db)
         out_of_memory();
     }
     for (size_t i = batch->view_taken[db]; i < batch->count; i++) {
-        if (batch->rows[i]->db == (uint8_t)db) {
+        if (vxc_packed_database(vxc_row_key_of(batch->rows[i])) == db) {
             rows[count++] = batch->rows[i];
         }
     }
@@ -445,6 +446,7 @@ struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database 
 {
     struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
     struct vxc_view *view = &batch->views[db];
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
 
     if (batch->count == 0) {
         return NULL;
@@ -452,7 +454,8 @@ struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database 
     if (!vxc_database_has_objects(db)) {
         take_in(batch, view);
     } else if (prefix.size >= VXC_ROW_ELEMENT_KEY_MIN) {
-        struct vxc_view_group *group = find_group(batch, db, prefix.data);
+        struct vxc_view_group *group =
+            find_group(batch, vxc_packed_object(vxc_key_pack(db, prefix, &buffer)));
 
         if (group == NULL) {
             return NULL;
@@ -462,6 +465,7 @@ struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database 
     } else {
         take_in_whole(batch, db);
     }
+    from = vxc_key_pack_bound(db, from, &buffer);
     find_links(view, from, word_of(from, view->word_offset), links);
     return *links[0];
 }

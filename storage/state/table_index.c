@@ -17,7 +17,6 @@
 
 enum {
     SLOTS = VXC_INDEX_SLOTS,
-    CACHE_LINE_SIZE = 64, /* bytes */
     SHARD_BITS = 12,
     FULL_PERCENT = 82,   /* of the slots: the shard grows */
     SPARSE_PERCENT = 20, /* it shrinks */
@@ -27,7 +26,7 @@ enum {
 
 static_assert(VXC_INDEX_SHARDS == 1 << SHARD_BITS, "the low bits of a hash select the shard");
 
-static_assert(sizeof(struct vxc_index_bucket) <= CACHE_LINE_SIZE, "a lookup reads one line");
+static_assert(sizeof(struct vxc_index_bucket) <= VXC_CACHE_LINE_SIZE, "a lookup reads one line");
 
 /* ---- buckets ---- */
 
@@ -83,7 +82,7 @@ static void place(struct vxc_index_shard *shard, struct vxc_row *row, uint64_t h
 
 static uint64_t hash_of_row(const struct vxc_index *index, const struct vxc_row *row)
 {
-    return vxc_index_hash(index, (enum vxc_database)row->db, vxc_row_key_of(row));
+    return vxc_index_hash(index, vxc_row_key_of(row));
 }
 
 static void resize(const struct vxc_index *index, struct vxc_index_shard *shard, uint64_t buckets)
@@ -91,7 +90,7 @@ static void resize(const struct vxc_index *index, struct vxc_index_shard *shard,
     const struct vxc_index_shard old = *shard;
     const size_t size = (size_t)buckets * sizeof *shard->buckets;
 
-    shard->buckets = buckets > UINT32_MAX ? NULL : vxc_aligned_malloc(CACHE_LINE_SIZE, size);
+    shard->buckets = buckets > UINT32_MAX ? NULL : vxc_aligned_malloc(VXC_CACHE_LINE_SIZE, size);
     vxc_need_memory(shard->buckets != NULL, "the in-memory table");
     memset(shard->buckets, 0, size);
     shard->bucket_count = (uint32_t)buckets;
@@ -147,9 +146,9 @@ void vxc_index_deinit(struct vxc_index *index)
     }
 }
 
-uint64_t vxc_index_hash(const struct vxc_index *index, enum vxc_database db, struct vxc_slice key)
+uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key)
 {
-    return XXH3_64bits_withSeed(key.data, key.size, index->seed + (uint64_t)db);
+    return XXH3_64bits_withSeed(key.data, key.size, index->seed);
 }
 
 void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash)
@@ -177,12 +176,8 @@ void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash)
         bucket = &shard->buckets[next_of(shard, home_of(shard, hash))];
         slots = slots_with(bucket, tag_of(hash));
     }
-    if (slots != 0) { /* head and key, and the beginning of the value */
-        const uint8_t *row = (const uint8_t *)bucket->rows[first_slot(slots)];
-
-        __builtin_prefetch(row);
-        __builtin_prefetch(row + CACHE_LINE_SIZE);
-        __builtin_prefetch(row + 2 * CACHE_LINE_SIZE - 1);
+    if (slots != 0) {
+        vxc_row_prefetch(bucket->rows[first_slot(slots)]);
     }
 }
 
@@ -191,8 +186,8 @@ struct position {
     unsigned slot;
 };
 
-static inline struct position locate(const struct vxc_index *index, enum vxc_database db,
-                                     struct vxc_slice key, uint64_t hash)
+static inline struct position locate(const struct vxc_index *index, struct vxc_slice key,
+                                     uint64_t hash)
 {
     const struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];
     uint32_t at = home_of(shard, hash);
@@ -203,8 +198,7 @@ static inline struct position locate(const struct vxc_index *index, enum vxc_dat
         for (uint64_t slots = slots_with(bucket, tag_of(hash)); slots != 0; slots &= slots - 1) {
             const struct vxc_row *row = bucket->rows[first_slot(slots)];
 
-            if (row->key_size == key.size && row->db == (uint8_t)db &&
-                memcmp(row->data, key.data, key.size) == 0) {
+            if (row->key_size == key.size && memcmp(row->data, key.data, key.size) == 0) {
                 return (struct position){bucket, first_slot(slots)};
             }
         }
@@ -215,10 +209,9 @@ static inline struct position locate(const struct vxc_index *index, enum vxc_dat
     return (struct position){0};
 }
 
-struct vxc_row *vxc_index_find(const struct vxc_index *index, enum vxc_database db,
-                               struct vxc_slice key, uint64_t hash)
+struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash)
 {
-    const struct position found = locate(index, db, key, hash);
+    const struct position found = locate(index, key, hash);
 
     return found.bucket == NULL ? NULL : found.bucket->rows[found.slot];
 }
@@ -252,8 +245,7 @@ void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t has
 static struct position locate_row(const struct vxc_index *index, const struct vxc_row *row,
                                   uint64_t hash)
 {
-    const struct position found =
-        locate(index, (enum vxc_database)row->db, vxc_row_key_of(row), hash);
+    const struct position found = locate(index, vxc_row_key_of(row), hash);
 
     vxc_check(found.bucket != NULL && found.bucket->rows[found.slot] == row);
     return found;

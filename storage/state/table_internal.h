@@ -1,6 +1,6 @@
 /* Inside the table: what its parts share. table_row.c owns rows, table_index.c their hash index,
  * table_batch.c the rows of one freeze and their ordered views, table_scan.c the merge, table.c the
- * rest. Nobody else includes this.
+ * rest. Nobody else includes this. Rows, the index and views use packed keys.
  *
  * States of a resident row, told by its epoch, which is the number of the batch that holds its last
  * change (0 = clean):
@@ -18,6 +18,7 @@
 #define VXC_STORAGE_STATE_TABLE_INTERNAL_H
 
 #include "base/check.h"
+#include "storage/state/packed_key.h"
 #include "storage/state/table.h"
 
 /* ---- rows (table_row.c) ---- */
@@ -27,19 +28,21 @@ enum {
     VXC_ROW_DETACHED = 2,   /* no longer in the hash; freed when its batch is settled */
 };
 
+enum { VXC_CACHE_LINE_SIZE = 64 }; /* bytes */
+
 /* One allocation: this head, the key, room for the value. A value that outgrows its room while the
  * row is dirty moves outside, so that a dirty row keeps its address: batches and views point to it.
  */
 struct vxc_row {
     uint32_t epoch;
     uint32_t value_size;
-    uint16_t key_size;
-    uint8_t db;
-    uint8_t size_class; /* of the allocation */
-    uint8_t marks;      /* loop thread only; a byte of its own, because the storage thread … */
-    bool deleted : 1;   /* … reads these: a tombstone */
-    bool outside : 1;   /* the room holds the address of a struct vxc_row_outside */
-    uint8_t data[];     /* key, then the room */
+    uint16_t key_size : 14;
+    uint16_t deleted : 1; /* a tombstone */
+    uint16_t outside : 1; /* the room holds the address of a struct vxc_row_outside */
+    uint8_t size_class;   /* of the allocation */
+    uint8_t
+        marks; /* loop thread only; a byte of its own, because the storage thread reads the rest */
+    uint8_t data[]; /* key, then the room */
 };
 
 struct vxc_row_outside {
@@ -58,8 +61,16 @@ static inline struct vxc_slice vxc_row_value_of(struct vxc_row *row)
     return vxc_slice(vxc_row_room(row), row->value_size);
 }
 
+/* Requests the head, the key and the start of the value from memory, without waiting. */
+static inline void vxc_row_prefetch(const struct vxc_row *row)
+{
+    __builtin_prefetch(row);
+    __builtin_prefetch((const uint8_t *)row + VXC_CACHE_LINE_SIZE);
+    __builtin_prefetch((const uint8_t *)row + 2 * VXC_CACHE_LINE_SIZE - 1);
+}
+
 /* Ends the process when memory is out: put cannot fail. The value is not filled in. */
-struct vxc_row *vxc_row_create(enum vxc_database db, struct vxc_slice key, size_t value_size);
+struct vxc_row *vxc_row_create(struct vxc_slice key, size_t value_size);
 void vxc_row_free(struct vxc_row *row);
 bool vxc_row_fits(const struct vxc_row *row, size_t value_size);
 /* True when a value of this size had better go into a smaller row. */
@@ -98,9 +109,8 @@ struct vxc_index {
 
 void vxc_index_init(struct vxc_index *index);
 void vxc_index_deinit(struct vxc_index *index); /* frees all rows in it */
-uint64_t vxc_index_hash(const struct vxc_index *index, enum vxc_database db, struct vxc_slice key);
-struct vxc_row *vxc_index_find(const struct vxc_index *index, enum vxc_database db,
-                               struct vxc_slice key, uint64_t hash);
+uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key);
+struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash);
 /* Request what a lookup will read, without waiting. The second reads what the first requests. */
 void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash);
 void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash);
@@ -149,7 +159,8 @@ struct vxc_view_chunk;   /* memory of views: given back with the batch */
 struct vxc_batch {
     struct vxc_batch *next; /* in the queue of those to be settled */
     uint32_t epoch;
-    struct vxc_row **rows; /* in the order of their first change */
+    struct vxc_row **rows;   /* in the order of their first change */
+    struct vxc_row **sorted; /* the same by key; set by the storage thread for its commit */
     size_t count;
     size_t capacity;
     uint64_t bytes; /* memory of its rows */
@@ -165,14 +176,17 @@ struct vxc_batch {
     struct vxc_buffer configuration;
 };
 
+void vxc_rows_sort(struct vxc_row **rows, size_t count);
+
 struct vxc_batch *vxc_batch_create(uint32_t epoch);
 /* Frees list and views, not the rows. NULL is fine. */
 void vxc_batch_free(struct vxc_batch *batch);
-/* Frees the views only: the rows are still to be settled. */
+/* Frees the views and the sorted list only: the rows are still to be settled. */
 void vxc_batch_drop_views(struct vxc_batch *batch);
 /* Adds a row, once per row and batch. Returns the number of rows that it had to sort. */
 size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
-/* First row of the database ≥ from among those that a scan of prefix has to see. */
+/* First row of the database ≥ from among those that a scan of prefix has to see. These two keys are
+ * not packed. */
 struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database db,
                                      struct vxc_slice prefix, struct vxc_slice from);
 

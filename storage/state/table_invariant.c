@@ -13,10 +13,9 @@ static void add_row(struct sum *sum, struct vxc_row *row)
     sum->bytes += vxc_row_bytes(row);
 }
 
-static struct vxc_row *find(const struct vxc_table *table, enum vxc_database db,
-                            struct vxc_slice key)
+static struct vxc_row *find(const struct vxc_table *table, struct vxc_slice packed)
 {
-    return vxc_index_find(&table->index, db, key, vxc_index_hash(&table->index, db, key));
+    return vxc_index_find(&table->index, packed, vxc_index_hash(&table->index, packed));
 }
 
 static bool is_detached(const struct vxc_row *row)
@@ -46,8 +45,9 @@ static void check_batch_order(const struct vxc_table *table)
 /* A scan would skip a live row in a gap. */
 static void check_outside_gaps(const struct vxc_table *table, const struct vxc_row *row)
 {
-    const struct vxc_table_gaps *gaps = &table->gaps[row->db];
-    const struct vxc_slice key = vxc_row_key_of(row);
+    const struct vxc_table_gaps *gaps = &table->gaps[vxc_packed_database(vxc_row_key_of(row))];
+    struct vxc_row_key buffer;
+    const struct vxc_slice key = vxc_key_unpack(vxc_row_key_of(row), &buffer);
 
     for (unsigned i = 0; i < gaps->count; i++) {
         vxc_check(vxc_slice_compare(key, vxc_row_key_slice(&gaps->gaps[i].low)) < 0 ||
@@ -67,7 +67,7 @@ static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batc
 
         vxc_check(row->epoch >= batch->epoch);
         if (row->epoch == batch->epoch) {
-            vxc_check(is_detached(row) == (find(table, row->db, vxc_row_key_of(row)) != row));
+            vxc_check(is_detached(row) == (find(table, vxc_row_key_of(row)) != row));
             add_row(&sum, row);
             *indexed += !is_detached(row);
         }
@@ -119,7 +119,7 @@ static void check_shard(const struct vxc_table *table, const struct vxc_index_sh
         rows++;
         vxc_check(vxc_row_fits(row, row->value_size));
         if (row->epoch == 0) {
-            vxc_check(find(table, row->db, vxc_row_key_of(row)) == row);
+            vxc_check(find(table, vxc_row_key_of(row)) == row);
             vxc_check(!row->deleted);
             add_row(clean, row);
         } else if (row->epoch == table->dirty->epoch && !row->deleted) {
@@ -162,7 +162,8 @@ void vxc_table_invariant(const struct vxc_table *table, uint64_t step)
 int vxc_table_peek(const struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                    struct vxc_slice *body)
 {
-    struct vxc_row *row = find(table, db, key);
+    struct vxc_packed_key buffer;
+    struct vxc_row *row = find(table, vxc_key_pack(db, key, &buffer));
 
     if (row == NULL) {
         return VXC_EUNKNOWN;
@@ -182,7 +183,10 @@ void vxc_table_each_change(const struct vxc_table *table, const void *data,
         const struct vxc_batch *batch = i < table->frozen_count ? table->frozen[i] : table->dirty;
 
         for (size_t at = 0; at < batch->count; at++) {
-            visit(data, batch->rows[at]->db, vxc_row_key_of(batch->rows[at]));
+            const struct vxc_slice packed = vxc_row_key_of(batch->rows[at]);
+            struct vxc_row_key buffer;
+
+            visit(data, vxc_packed_database(packed), vxc_key_unpack(packed, &buffer));
         }
     }
 }

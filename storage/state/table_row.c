@@ -52,13 +52,13 @@ static size_t class_size(uint8_t size_class)
     return ((size_class - (shift << ROUND_SHIFT)) * ROUND_SMALL << shift) - ALLOCATOR_HEAD;
 }
 
-struct vxc_row *vxc_row_create(enum vxc_database db, struct vxc_slice key, size_t value_size)
+struct vxc_row *vxc_row_create(struct vxc_slice key, size_t value_size)
 {
     size_t room = value_size < CAPACITY_MIN ? CAPACITY_MIN : value_size;
     const uint8_t size_class = class_of((size_t)HEAD_SIZE + key.size + room);
     struct vxc_row *row;
 
-    vxc_check(key.size > 0 && key.size <= VXC_ROW_KEY_SIZE_MAX);
+    vxc_check(key.size > 1 && key.size <= VXC_PACKED_KEY_SIZE_MAX);
     vxc_check(value_size <= UINT32_MAX / 2);
     row = vxc_malloc(class_size(size_class));
     if (row == NULL) {
@@ -67,8 +67,7 @@ struct vxc_row *vxc_row_create(enum vxc_database db, struct vxc_slice key, size_
     row->epoch = 0;
     row->value_size = (uint32_t)value_size;
     row->size_class = size_class;
-    row->key_size = (uint16_t)key.size;
-    row->db = (uint8_t)db;
+    row->key_size = key.size & 0x3fff;
     row->marks = 0;
     row->deleted = 0;
     row->outside = 0;

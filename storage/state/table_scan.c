@@ -16,6 +16,7 @@ struct vxc_table_scan {
     bool after;                                              /* a row equal to `from` is left out */
     struct vxc_view_node *batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
     unsigned batch_count;
+    struct vxc_row_key unpacked; /* the key of the last row that came from a batch */
     struct vxc_store_cursor *stored;
     bool stored_loaded; /* the two below hold the store's next row */
     bool stored_ended;
@@ -288,20 +289,6 @@ static void load_stored(struct vxc_table_scan *scan)
     }
 }
 
-/* The source's row, or NULL behind the prefix. */
-static struct vxc_row *head_of(const struct vxc_table_scan *scan, const struct vxc_view_node *node)
-{
-    return node != NULL && begins_with_prefix(scan, vxc_row_key_of(node->row)) ? node->row : NULL;
-}
-
-static void take_row(struct candidate *out, struct vxc_row *row)
-{
-    out->key = vxc_row_key_of(row);
-    out->body = vxc_row_value_of(row);
-    out->dead = row->deleted != 0;
-    out->from_store = false;
-}
-
 /* The newest row with the least key in the batches, or NULL. *holders gets a bit for each batch
  * that has this key. */
 static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsigned *holders)
@@ -310,7 +297,7 @@ static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsig
 
     *holders = 0;
     for (unsigned i = 0; i < scan->batch_count; i++) {
-        struct vxc_row *row = head_of(scan, scan->batches[i]);
+        struct vxc_row *row = scan->batches[i] == NULL ? NULL : scan->batches[i]->row;
         int order;
 
         if (row == NULL) {
@@ -333,21 +320,26 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
 {
     unsigned holders;
     struct vxc_row *newest = least_in_batches(scan, &holders);
+    struct vxc_slice key = {NULL, 0};
     int order;
 
+    if (newest != NULL) {
+        key = vxc_key_unpack(vxc_row_key_of(newest), &scan->unpacked);
+        newest = begins_with_prefix(scan, key) ? newest : NULL;
+    }
     load_stored(scan);
     if (newest == NULL && !scan->stored_loaded) {
         return false;
     }
     order = newest == NULL         ? 1
             : !scan->stored_loaded ? -1
-                                   : vxc_slice_compare(vxc_row_key_of(newest), scan->stored_key);
+                                   : vxc_slice_compare(key, scan->stored_key);
     if (order > 0) {
         *out = (struct candidate){scan->stored_key, scan->stored_body, false, true};
         scan->stored_loaded = false;
         return true;
     }
-    take_row(out, newest);
+    *out = (struct candidate){key, vxc_row_value_of(newest), newest->deleted != 0, false};
     for (unsigned i = 0; i < scan->batch_count; i++) {
         if ((holders & 1u << i) != 0) {
             scan->batches[i] = scan->batches[i]->next[0];

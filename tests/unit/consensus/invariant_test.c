@@ -173,7 +173,7 @@ static void a_corrupt_table_is_detected(void **state)
     assert_detects(table->dirty->bytes--, "dirty->bytes");
     assert_detects(table->thawing_bytes++, "thawing_bytes");
     assert_detects(table->open_scans++, "open_scans");
-    assert_detects(row->data[0]++, "is_detached");
+    assert_detects(row->data[1]++, "is_detached");
     assert_detects((table->dirty->count--, table->dirty->bytes -= vxc_row_bytes(row)),
                    "check_batches(table) == rows");
 }

@@ -71,7 +71,6 @@ static void commit(struct fixture *f, uint64_t from, size_t count, bool deleted)
                                                .key = vxc_slice(keys[i], 8),
                                                .value = value,
                                                .deleted = deleted};
-        changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, changes[i].key, value);
     }
     commit_array(f->store, changes, count, &meta);
     vxc_store_wait(f->store);
@@ -405,7 +404,6 @@ static void commit_sized(struct fixture *f, uint64_t from, size_t count, size_t 
                                                .key = vxc_slice(keys[i], 8),
                                                .value = vxc_slice(text, size),
                                                .deleted = size == 0};
-        changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, changes[i].key, changes[i].value);
     }
     commit_array(f->store, changes, count / step, &meta);
     for (const time_t start_s = test_now_s(); !vxc_store_collect(f->store);

@@ -162,7 +162,6 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
         changes[i] = (struct vxc_store_change){.db = VXC_DB_MAPS,
                                                .key = vxc_row_key_slice(&keys[i]),
                                                .value = vxc_slice(values[i], sizeof values[i])};
-        changes[i].checksum = vxc_row_checksum(VXC_DB_MAPS, changes[i].key, changes[i].value);
     }
     commit_array(store, changes, count + 1, &meta);
     vxc_store_wait(store);

@@ -86,7 +86,6 @@ static void make_state(const char *path, uint64_t index, uint64_t term)
     vxc_row_key_begin(&key);
     vxc_row_key_u64(&key, 1);
     change.key = vxc_row_key_slice(&key);
-    change.checksum = vxc_row_checksum(change.db, change.key, change.value);
     assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
     commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);

@@ -121,7 +121,6 @@ static inline void commit_value(struct vxc_store *store, uint64_t number, size_t
     vxc_store_be64(key, number);
     change.key = vxc_slice(key, sizeof key);
     change.value = vxc_slice(value, size);
-    change.checksum = vxc_row_checksum(change.db, change.key, change.value);
     commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);
     assert_true(vxc_store_collect(store));

@@ -147,8 +147,7 @@ static void key_sort_orders_like_a_plain_sort(void **state)
             for (size_t at = shared; at < size; at++) {
                 key[at] = (uint8_t)random_below(&random, letters);
             }
-            items[i] = (struct vxc_key_sort_item){
-                .key = key, .size = (uint32_t)size, .index = (uint32_t)i};
+            items[i] = (struct vxc_key_sort_item){.key = key, .size = (uint32_t)size};
             expected[i] = items[i];
         }
         vxc_key_sort(items, count);

@@ -94,7 +94,6 @@ static void commit(size_t rows)
         vxc_store_be64(keys[i], i);
         changes[i] = (struct vxc_store_change){
             .db = VXC_DB_COUNTERS, .key = key, .value = vxc_slice(value, sizeof value)};
-        changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, key, changes[i].value);
     }
     f.slices = 0;
     commit_array(f.store, changes, rows, &meta);

@@ -50,7 +50,6 @@ static void start_commit(struct vxc_store *store, uint64_t round)
                                                .key = vxc_slice(keys[i], sizeof keys[i]),
                                                .value = vxc_slice(values[round], VALUE_SIZE),
                                                .deleted = is_deleted(i, round)};
-        changes[i].checksum = vxc_row_checksum(changes[i].db, changes[i].key, changes[i].value);
     }
     commit_array(store, changes, ROWS, &meta);
 }

@@ -75,8 +75,12 @@ static void add_change(struct changes *c, enum vxc_database db, struct vxc_slice
         .key = key,
         .value = value,
         .deleted = deleted,
-        .checksum = deleted ? 0 : vxc_row_checksum(db, key, value),
     };
+}
+
+static uint64_t checksum_of(const struct vxc_store_change *change)
+{
+    return vxc_row_checksum(change->db, change->key, change->value);
 }
 
 static void free_changes(struct changes *c)
@@ -161,7 +165,7 @@ static void a_new_state_is_empty_and_what_is_committed_is_there_after_reopening(
     assert_int_equal(vxc_store_digest(f.store), 0);
     add_change(&c, VXC_DB_COUNTERS, vxc_slice_of_string("c"), vxc_slice_of_string("12"), false);
     add_change(&c, VXC_DB_META, vxc_slice_of_string("fsm"), vxc_slice_of_string("next"), false);
-    digest = c.items[0].checksum;
+    digest = checksum_of(&c.items[0]);
     commit_array(f.store, c.items, c.count, &meta);
     assert_true(vxc_store_busy(f.store));
     vxc_store_wait(f.store);
@@ -233,15 +237,15 @@ static void clear_and_destroy_drop_elements_at_once_and_delete_their_rows_later(
     add_header(&c, 1, 10);
     add_header(&c, 2, 11);
     add_element(&c, 2, 11, 1, "kept");
-    digest = c.items[1].checksum + c.items[2].checksum;
+    digest = checksum_of(&c.items[1]) + checksum_of(&c.items[2]);
     for (uint64_t i = 0; i < ROWS; i++) {
         add_element(&c, 1, 10, i, "gone");
     }
     commit_index(&f, &c, 1);
     add_header(&c, 1, 20);
-    digest += c.items[0].checksum;
+    digest += checksum_of(&c.items[0]);
     add_element(&c, 1, 20, 5, "new");
-    digest += c.items[1].checksum;
+    digest += checksum_of(&c.items[1]);
     add_element(&c, 1, 10, 6, "of the old generation: not written");
     commit_index(&f, &c, 2);
     assert_int_equal(vxc_store_digest(f.store), digest);

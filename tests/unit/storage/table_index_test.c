@@ -31,17 +31,17 @@ static int tear_down(void **state)
 
 static uint64_t hash_of(uint64_t number)
 {
-    return vxc_index_hash(&index_, VXC_DB_MAPS, vxc_slice(&number, sizeof number));
+    return vxc_index_hash(&index_, vxc_slice(&number, sizeof number));
 }
 
 static struct vxc_row *find(uint64_t number)
 {
-    return vxc_index_find(&index_, VXC_DB_MAPS, vxc_slice(&number, sizeof number), hash_of(number));
+    return vxc_index_find(&index_, vxc_slice(&number, sizeof number), hash_of(number));
 }
 
 static struct vxc_row *create(uint64_t number)
 {
-    return vxc_row_create(VXC_DB_MAPS, vxc_slice(&number, sizeof number), 0);
+    return vxc_row_create(vxc_slice(&number, sizeof number), 0);
 }
 
 static void remove_number(uint64_t number)
@@ -137,16 +137,18 @@ static void a_cycle_of_sweeps_visits_every_row_once(void **state)
 
 static void a_row_fits_its_value_with_little_waste(void **state)
 {
-    const char key[32] = "";
+    const uint8_t plain[32] = {[7] = 1, [15] = 1};
+    struct vxc_packed_key buffer;
+    const struct vxc_slice key = vxc_key_pack(VXC_DB_MAPS, vxc_slice(plain, sizeof plain), &buffer);
 
     (void)state;
     for (size_t size = 0; size <= VXC_VALUE_SIZE_MAX; size += 1 + size / 128) {
-        struct vxc_row *row = vxc_row_create(VXC_DB_MAPS, vxc_slice(key, sizeof key), size);
+        struct vxc_row *row = vxc_row_create(key, size);
 
         assert_true(vxc_row_fits(row, size));
-        assert_true(vxc_row_bytes(row) <= (sizeof key + size) * 9 / 8 + 56);
+        assert_true(vxc_row_bytes(row) <= (key.size + size) * 9 / 8 + 56);
         if (size == 9 + 64) { /* a map entry with a 16-byte key and a 64-byte value */
-            assert_int_equal(vxc_row_bytes(row), 141);
+            assert_int_equal(vxc_row_bytes(row), 125);
         }
         vxc_row_free(row);
     }
