@@ -85,6 +85,14 @@ static uint64_t hash_of_row(const struct vxc_index *index, const struct vxc_row 
     return vxc_index_hash(index, vxc_row_key_of(row));
 }
 
+/* For a walk over the buckets of a shard that reads every row and has reached `at`. */
+static void prefetch_rows_ahead(const struct vxc_index_shard *shard, uint32_t at)
+{
+    for (unsigned slot = 0; at + PREFETCH_BUCKETS < shard->bucket_count && slot < SLOTS; slot++) {
+        __builtin_prefetch(shard->buckets[at + PREFETCH_BUCKETS].rows[slot]);
+    }
+}
+
 static void resize(const struct vxc_index *index, struct vxc_index_shard *shard, uint64_t buckets)
 {
     const struct vxc_index_shard old = *shard;
@@ -95,13 +103,10 @@ static void resize(const struct vxc_index *index, struct vxc_index_shard *shard,
     memset(shard->buckets, 0, size);
     shard->bucket_count = (uint32_t)buckets;
     for (uint32_t at = 0; at < old.bucket_count; at++) {
-        const struct vxc_index_bucket *ahead =
-            &old.buckets[vxc_min_u64(at + PREFETCH_BUCKETS, old.bucket_count - 1)];
-
+        prefetch_rows_ahead(&old, at);
         for (unsigned slot = 0; slot < SLOTS; slot++) {
             struct vxc_row *row = old.buckets[at].rows[slot];
 
-            __builtin_prefetch(ahead->rows[slot]);
             if (row != NULL) {
                 place(shard, row, hash_of_row(index, row));
             }
@@ -297,6 +302,7 @@ unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, str
     struct vxc_index_shard *shard = &index->shards[index->hand.shard];
     unsigned visited = 0;
 
+    prefetch_rows_ahead(shard, index->hand.bucket);
     for (unsigned slot = 0; index->hand.bucket < shard->bucket_count && slot < SLOTS; slot++) {
         struct vxc_row *row = shard->buckets[index->hand.bucket].rows[slot];
 
