@@ -24,14 +24,9 @@ static uint8_t *pack_number(uint8_t *at, const uint8_t *word)
     return at + 1 + size;
 }
 
-static const uint8_t *skip_number(const uint8_t *at)
-{
-    return at + 1 + (*at <= SHORT_MAX ? 0 : *at - SHORT_MAX);
-}
-
 static const uint8_t *unpack_number(const uint8_t *at, uint8_t *word)
 {
-    const uint8_t *end = skip_number(at);
+    const uint8_t *end = at + 1 + (*at <= SHORT_MAX ? 0 : *at - SHORT_MAX);
     uint64_t number = *at <= SHORT_MAX ? *at : 0;
 
     while (++at < end) {
@@ -99,18 +94,4 @@ struct vxc_slice vxc_key_unpack(struct vxc_slice packed, struct vxc_row_key *buf
     at = unpack_number(at, buffer->data + VXC_ROW_OBJECT_ID_SIZE);
     memcpy(buffer->data + VXC_ROW_ELEMENT_KEY_MIN, at, (size_t)(end - at));
     return vxc_slice(buffer->data, VXC_ROW_ELEMENT_KEY_MIN + (size_t)(end - at));
-}
-
-struct vxc_slice vxc_packed_object(struct vxc_slice packed)
-{
-    size_t size = 0;
-
-    if (vxc_database_has_objects(vxc_packed_database(packed)) && packed.data[1] != MALFORMED) {
-        const uint8_t *generation = skip_number(packed.data + 1);
-
-        if (generation < packed.data + packed.size) {
-            size = (size_t)(skip_number(generation) - packed.data);
-        }
-    }
-    return vxc_slice(packed.data, size);
 }

@@ -9,11 +9,8 @@
 
 #include "storage/state/row.h"
 
-enum {
-    VXC_PACKED_OBJECT_SIZE_MAX = 1 + 2 * 9, /* bytes of database, id and generation */
-    VXC_PACKED_KEY_SIZE_MAX =
-        VXC_PACKED_OBJECT_SIZE_MAX + VXC_ROW_KEY_SIZE_MAX - VXC_ROW_ELEMENT_KEY_MIN,
-};
+/* The database, and a size byte each for the id and the generation. */
+enum { VXC_PACKED_KEY_SIZE_MAX = 3 + VXC_ROW_KEY_SIZE_MAX };
 
 struct vxc_packed_key {
     uint8_t data[VXC_PACKED_KEY_SIZE_MAX];
@@ -33,9 +30,5 @@ static inline enum vxc_database vxc_packed_database(struct vxc_slice packed)
 {
     return (enum vxc_database)packed.data[0];
 }
-
-/* The start of an element's key, which all elements of its object and generation share. Empty for
- * any other row. */
-struct vxc_slice vxc_packed_object(struct vxc_slice packed);
 
 #endif

@@ -5,7 +5,7 @@
  * take at most clean_bytes_max, and those that were not used for long are evicted. put and del make
  * rows dirty. At an entry boundary freeze() hands all dirty rows to the store as one commit. Writes
  * go on meanwhile: a frozen value is kept until the commit is collected. Scans merge the store's
- * order with that of the dirty rows, which are sorted when a scan needs it, prefix by prefix.
+ * order with that of the dirty rows, which are sorted in bounded steps.
  *
  * Callers read the old row before they put a new one; size, time to live and quota need it.
  *

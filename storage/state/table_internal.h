@@ -1,5 +1,5 @@
 /* Inside the table: what its parts share. table_row.c owns rows, table_index.c their hash index,
- * table_batch.c the rows of one freeze and their ordered views, table_scan.c the merge, table.c the
+ * table_batch.c the rows of one freeze, table_view.c their order, table_scan.c the merge, table.c the
  * rest. Nobody else includes this. Rows, the index and views use packed keys.
  *
  * States of a resident row, told by its epoch, which is the number of the batch that holds its last
@@ -126,34 +126,50 @@ void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struc
 unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, struct vxc_row *row),
                          void *data);
 
-/* ---- batches and views (table_batch.c) ---- */
+/* ---- views (table_view.c) ---- */
 
-/* A position in a view: the rows from there on in key order. NULL = the end. */
-struct vxc_view_node {
-    struct vxc_row *row;
-    uint64_t word; /* eight bytes of the key, big-endian: decides most comparisons */
-    struct vxc_view_node *next[];
+enum {
+    VXC_VIEW_HEIGHT_MAX = 12,
+    VXC_VIEW_RUN_ROWS = 32768, /* sorting so many takes about 3 ms */
 };
 
-enum { VXC_VIEW_HEIGHT_MAX = 12 };
+struct vxc_view_node;  /* of the skip list */
+struct vxc_view_chunk; /* memory of nodes */
 
-/* Unsorted rows of a database without objects. Lookups of addresses and session closes are scans,
- * which must not have to sort a whole burst. Sorting so many takes about 5 ms. */
-enum { VXC_VIEW_PENDING_MAX = 8192 };
-
-/* Rows of a batch in key order: a skip list that takes rows in when a scan starts, or at that
- * limit. */
+/* All zero when empty. A row is either in `rows` or in the skip list. */
 struct vxc_view {
-    struct vxc_view_pending *pending; /* rows not yet taken in; the newest chunk first */
-    size_t pending_count;
-    struct vxc_view_node **tower; /* VXC_VIEW_HEIGHT_MAX first nodes; NULL until the first scan */
+    struct vxc_row **rows; /* sorted runs, then the rows that are still unsorted */
+    size_t count;
+    size_t capacity;
+    size_t run_rows;
+    struct vxc_view_node *tower[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
     unsigned height;
-    unsigned word_offset; /* bytes that all keys of the view share */
+    uint64_t random; /* state of the heights of nodes */
+    struct vxc_view_chunk *chunks;
 };
 
-struct vxc_view_pending; /* an array of rows and the chunk before it */
-struct vxc_view_group;   /* the elements of one generation of an object */
-struct vxc_view_chunk;   /* memory of views: given back with the batch */
+/* All zero before its first use. It may miss rows that are added after the seek. */
+struct vxc_view_cursor {
+    struct vxc_row *row; /* NULL = the end */
+    const struct vxc_view *view;
+    const struct vxc_view_node *node;
+    size_t *heap; /* for each run that has rows left, the position of the next */
+    size_t heap_count;
+    size_t heap_capacity;
+};
+
+void vxc_rows_sort(struct vxc_row **rows, size_t count);
+
+/* Returns the number of rows that it had to sort. */
+size_t vxc_view_add(struct vxc_view *view, struct vxc_row *row);
+/* Frees everything but the rows. */
+void vxc_view_clear(struct vxc_view *view);
+/* Moves the cursor to the first row ≥ from. Returns the number of runs that it searched. */
+size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_view_cursor *cursor);
+void vxc_view_step(struct vxc_view_cursor *cursor);
+void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor);
+
+/* ---- batches (table_batch.c) ---- */
 
 /* The rows changed between two freezes. */
 struct vxc_batch {
@@ -165,18 +181,11 @@ struct vxc_batch {
     size_t capacity;
     uint64_t bytes; /* memory of its rows */
     struct vxc_view views[VXC_DB_COUNT];
-    size_t view_taken[VXC_DB_COUNT]; /* object databases: rows[] before this are in the view */
-    struct vxc_view_group **groups;  /* chains by (database, id, generation) */
-    size_t group_buckets;            /* a power of two, or 0 */
-    size_t group_count;
-    struct vxc_view_group *group_last; /* of the row before: most rows share it */
-    struct vxc_view_chunk *chunks;
-    uint64_t random;            /* state of the heights of nodes */
     struct vxc_store_meta meta; /* once frozen; its configuration is in the buffer */
     struct vxc_buffer configuration;
 };
 
-void vxc_rows_sort(struct vxc_row **rows, size_t count);
+void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, struct vxc_row *row);
 
 struct vxc_batch *vxc_batch_create(uint32_t epoch);
 /* Frees list and views, not the rows. NULL is fine. */
@@ -185,10 +194,6 @@ void vxc_batch_free(struct vxc_batch *batch);
 void vxc_batch_drop_views(struct vxc_batch *batch);
 /* Adds a row, once per row and batch. Returns the number of rows that it had to sort. */
 size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
-/* First row of the database ≥ from among those that a scan of prefix has to see. These two keys are
- * not packed. */
-struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database db,
-                                     struct vxc_slice prefix, struct vxc_slice from);
 
 /* ---- the table ---- */
 

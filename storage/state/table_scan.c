@@ -13,8 +13,8 @@ struct vxc_table_scan {
     enum vxc_database db;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    bool after;                                              /* a row equal to `from` is left out */
-    struct vxc_view_node *batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
+    bool after; /* a row equal to `from` is left out */
+    struct vxc_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
     unsigned batch_count;
     struct vxc_row_key unpacked; /* the key of the last row that came from a batch */
     struct vxc_store_cursor *stored;
@@ -206,11 +206,14 @@ static void open_sources(struct vxc_table_scan *scan)
     struct vxc_table *table = scan->table;
     struct vxc_slice prefix = vxc_row_key_slice(&scan->prefix);
     struct vxc_slice from = vxc_row_key_slice(&scan->from);
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice bound = vxc_key_pack_bound(scan->db, from, &buffer);
 
-    scan->batches[scan->batch_count++] = vxc_batch_seek(table->dirty, scan->db, prefix, from);
-    for (unsigned i = table->frozen_count; i-- > 0;) {
-        scan->batches[scan->batch_count++] =
-            vxc_batch_seek(table->frozen[i], scan->db, prefix, from);
+    scan->batch_count = 1 + table->frozen_count;
+    for (unsigned i = 0; i < scan->batch_count; i++) {
+        struct vxc_batch *batch = i == 0 ? table->dirty : table->frozen[table->frozen_count - i];
+
+        table->work += vxc_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
     }
     if (vxc_store_cursor_open(table->store, scan->db, prefix, from, &scan->stored, &scan->err) !=
         0) {
@@ -264,6 +267,9 @@ void vxc_table_scans_free(struct vxc_table *table)
         struct vxc_table_scan *scan = table->idle_scans;
 
         table->idle_scans = scan->next_idle;
+        for (unsigned i = 0; i <= VXC_TABLE_FROZEN_MAX; i++) {
+            vxc_view_cursor_deinit(&scan->batches[i]);
+        }
         vxc_buffer_free(&scan->copy);
         vxc_free(scan);
     }
@@ -297,7 +303,7 @@ static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsig
 
     *holders = 0;
     for (unsigned i = 0; i < scan->batch_count; i++) {
-        struct vxc_row *row = scan->batches[i] == NULL ? NULL : scan->batches[i]->row;
+        struct vxc_row *row = scan->batches[i].row;
         int order;
 
         if (row == NULL) {
@@ -342,7 +348,7 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
     *out = (struct candidate){key, vxc_row_value_of(newest), newest->deleted != 0, false};
     for (unsigned i = 0; i < scan->batch_count; i++) {
         if ((holders & 1u << i) != 0) {
-            scan->batches[i] = scan->batches[i]->next[0];
+            vxc_view_step(&scan->batches[i]);
         }
     }
     if (order == 0) {

@@ -35,17 +35,12 @@ static void every_key_unpacks(void **state)
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         for (size_t at = 0; at < KEYS; at++) {
             struct vxc_row_key plain, unpacked;
-            struct vxc_packed_key buffer, object;
+            struct vxc_packed_key buffer;
             const struct vxc_slice key = key_at(at, &plain);
             const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-            struct vxc_slice expected = {NULL, 0};
 
             assert_int_equal(vxc_packed_database(packed), db);
             assert_true(vxc_slice_equal(vxc_key_unpack(packed, &unpacked), key));
-            if (vxc_database_has_objects(db) && key.size >= VXC_ROW_ELEMENT_KEY_MIN) {
-                expected = vxc_key_pack(db, vxc_slice(key.data, VXC_ROW_ELEMENT_KEY_MIN), &object);
-            }
-            assert_true(vxc_slice_equal(vxc_packed_object(packed), expected));
         }
     }
 }

@@ -393,32 +393,67 @@ static void preloaded_rows_are_found_without_the_store(void **state)
     driver_deinit(&d);
 }
 
+enum { BURST_ROWS = 5 * VXC_VIEW_RUN_ROWS + 1 };
+
+static struct vxc_slice burst_key(struct vxc_row_key *key, uint64_t number)
+{
+    vxc_row_key_begin(key);
+    vxc_row_key_u64(key, 1); /* the id and the generation, in a database of objects */
+    vxc_row_key_u64(key, 1);
+    vxc_row_key_u64(key, number);
+    return vxc_row_key_slice(key);
+}
+
+/* Returns the number of rows, at most `limit`. With `is_complete`, no number may be missing. */
+static uint64_t scan_burst(struct driver *d, enum vxc_database db, uint64_t from, uint64_t limit,
+                           bool is_complete)
+{
+    struct vxc_row_key buffer;
+    struct vxc_slice key = burst_key(&buffer, from);
+    struct vxc_table_scan *scan =
+        vxc_table_scan_open(d->table, db, vxc_slice(key.data, VXC_ROW_ELEMENT_KEY_MIN), key, false);
+    struct vxc_slice body;
+    uint64_t count = 0;
+
+    for (; count < limit && vxc_table_scan_next(scan, &key, &body); count++) {
+        const uint64_t number = vxc_load_be64(key.data + VXC_ROW_ELEMENT_KEY_MIN);
+
+        assert_in_range(number, from, is_complete ? from : BURST_ROWS);
+        from = number + 1;
+    }
+    vxc_table_scan_close(scan);
+    return count;
+}
+
+/* The rows end up in runs, in the skip list and unsorted. */
 static void a_burst_is_sorted_in_parts(void **state)
 {
-    enum { ROWS = 3 * VXC_VIEW_PENDING_MAX + 1, STRIDE = 7919 }; /* a prime: visits every number */
-    static const enum vxc_database databases[] = {VXC_DB_REGISTRATIONS, VXC_DB_SESSIONS};
+    enum { STRIDE = 7919, SCAN_AT = 2 * VXC_VIEW_RUN_ROWS + 1000 }; /* a prime: visits every row */
+    static const enum vxc_database databases[] = {VXC_DB_REGISTRATIONS, VXC_DB_MAPS};
     const struct vxc_slice none = vxc_slice("", 0);
     struct driver d;
 
     (void)state;
     driver_init(&d, 1, true);
     for (size_t k = 0; k < sizeof databases / sizeof databases[0]; k++) {
-        struct vxc_table_scan *scan;
-        struct vxc_slice key;
-        struct vxc_slice body;
-        uint64_t found = 0;
+        const struct vxc_view *view = &d.table->dirty->views[databases[k]];
 
-        for (uint64_t i = 0; i < ROWS; i++) {
-            put_number(&d, databases[k], i * STRIDE % ROWS, 8);
-            assert_in_range(d.table->dirty->views[databases[k]].pending_count, 1,
-                            VXC_VIEW_PENDING_MAX);
+        for (uint64_t i = 0; i < BURST_ROWS; i++) {
+            struct vxc_row_key key;
+
+            if (i == SCAN_AT) {
+                assert_int_equal(scan_burst(&d, databases[k], 0, UINT64_MAX, false), i);
+            }
+            vxc_table_put(d.table, databases[k], burst_key(&key, i * STRIDE % BURST_ROWS), none,
+                          none);
+            assert_true(view->count - view->run_rows < VXC_VIEW_RUN_ROWS);
         }
-        scan = vxc_table_scan_open(d.table, databases[k], none, none, false);
-        while (vxc_table_scan_next(scan, &key, &body)) {
-            assert_int_equal(vxc_load_be64(key.data), found++);
+        assert_int_equal(view->run_rows, 4 * VXC_VIEW_RUN_ROWS);
+        assert_int_equal(scan_burst(&d, databases[k], 0, UINT64_MAX, true), BURST_ROWS);
+        for (uint64_t from = BURST_ROWS; from > STRIDE; from -= STRIDE) {
+            assert_int_equal(scan_burst(&d, databases[k], from - 1, 100, true),
+                             from == BURST_ROWS ? 1 : 100);
         }
-        vxc_table_scan_close(scan);
-        assert_int_equal(found, ROWS);
     }
     driver_deinit(&d);
 }
