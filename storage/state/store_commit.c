@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 
+enum { ROW_OVERHEAD_BYTES = 16 }; /* that a row adds to its page beyond key and value, at most */
+
 /* One LMDB transaction under way. The cursor walks the databases in the order of the sorted
  * changes, so that every leaf page is visited once. */
 struct commit {
@@ -19,6 +21,7 @@ struct commit {
     bool garbage_left;
     uint64_t pages;         /* written, at the most */
     uint64_t pages_spilled; /* of them, before the last spill */
+    uint64_t added_bytes;   /* in pages that were counted before; less than a page */
 };
 
 struct header {
@@ -90,7 +93,6 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
     MDB_val v = {VXC_ROW_CHECKSUM_SIZE + change->value.size, NULL};
     const int rc = mdb_cursor_put(c->cursor, &k, &v, flags | MDB_RESERVE);
 
-    c->pages += 1 + v.mv_size / c->store->page_size;
     if (rc == 0) {
         *value = v.mv_data;
         vxc_store_u64(*value, checksum_of_change(change));
@@ -101,10 +103,34 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
     return rc;
 }
 
+/* Whether a put went into a page that the transaction had already copied, which is the usual case
+ * in a large commit. A page that is copied now moves from the file's mapping to the heap. */
+static bool stayed_in_page(const struct commit *c, const void *old, const void *value)
+{
+    const uintptr_t from = (uintptr_t)old;
+    const uintptr_t to = (uintptr_t)value;
+
+    return (from < to ? to - from : from - to) < c->store->page_size;
+}
+
+/* Rows that copy no page still split pages, which leaves them half full at worst. */
+static void count_put(struct commit *c, const struct vxc_store_change *change, bool copied)
+{
+    const uint64_t size = VXC_ROW_CHECKSUM_SIZE + change->value.size;
+
+    if (copied || size >= c->store->page_size / 4) {
+        c->pages += 1 + size / c->store->page_size;
+    } else {
+        c->added_bytes += 2 * (ROW_OVERHEAD_BYTES + change->key.size + size);
+        c->pages += c->added_bytes / c->store->page_size;
+        c->added_bytes %= c->store->page_size;
+    }
+}
+
 /* Puts or deletes one row and moves *sum from its old checksum to the new one. */
 static int commit_row(struct commit *c, const struct vxc_store_change *change, uint64_t *sum)
 {
-    MDB_val old;
+    MDB_val old = {0, NULL};
     uint8_t *value;
     int rc = spill_if_due(c);
 
@@ -126,6 +152,7 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
     rc = put_row(c, change, c->appending ? MDB_APPEND : 0, &value);
     if (rc == 0) {
         *sum += vxc_load_u64(value);
+        count_put(c, change, !c->appending && !stayed_in_page(c, old.mv_data, value));
     }
     return rc;
 }
@@ -224,6 +251,7 @@ static int put_header(struct commit *c, const struct vxc_store_change *change, u
 
     if (rc == 0) {
         vxc_store_u64(value + VXC_ROW_CHECKSUM_SIZE + VXC_ROW_DIGEST_OFFSET, digest);
+        count_put(c, change, true);
     }
     return rc;
 }
@@ -501,6 +529,7 @@ static int finish(struct commit *c, int rc, uint64_t applied_index)
         rc = name_of_failure(mdb_txn_commit(c->txn));
         if (rc == 0) {
             writer->live_bytes = live_bytes;
+            writer->freed_much = c->pages * c->store->page_size >= VXC_COMMIT_PAGES_BYTES_MIN;
             writer->sums = c->sums;
             writer->garbage_left = c->garbage_left;
             writer->applied_index = applied_index;

@@ -93,11 +93,12 @@ static bool keeps_half_of_its_gain(const struct vxc_store *store)
            vxc_store_file_bytes(store);
 }
 
+/* A commit that rewrites every page leaves half of the file free, and the next needs that half. */
 static bool has_much_free(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
 
-    return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live, FREE_BYTES_MIN) ||
+    return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live + live / 8, FREE_BYTES_MIN) ||
             is_emptied_on_full_disk(store)) &&
            keeps_half_of_its_gain(store);
 }

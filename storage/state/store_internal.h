@@ -60,6 +60,9 @@ struct vxc_store_writer {
     bool garbage_left;
     uint64_t file_bytes; /* before the last commit that was tried */
     bool pages_released; /* for the commit that has no space: nothing more is to be gained */
+    /* The last commit replaced many pages. LMDB reuses them only after one more, so an empty commit
+     * precedes the next: the file then holds two versions of the state at most, not three. */
+    bool freed_much;
     uint64_t live_bytes; /* of pages that the last LMDB commit uses */
     /* of compactions (store_compact.c), ms by the clock of this machine */
     uint64_t free_since_ms; /* when most of the file was first found free; 0 = it is not */

@@ -124,6 +124,9 @@ static bool run_commit(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_store_heed_guard();
     clear_dead_readers(store);
+    if (store->writer.freed_much) {
+        (void)reclaim(store); /* if it fails, the file grows as it would have without it */
+    }
     store->writer.paused_us = 0;
     rc = try_commit(store);
     vxc_store_pace(store, false);

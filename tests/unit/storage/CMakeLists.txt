@@ -22,7 +22,8 @@ vxc_test(storage store_space SYSTEM LINK vxc_state vxc_lmdb)
 vxc_test(storage store_idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check)
 vxc_test(storage store_pace LINK vxc_state
     -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_out_range)
-vxc_test(storage store_spill LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_txn_commit)
+vxc_test(storage store_spill LINK vxc_state vxc_lmdb
+    -Wl,--wrap=mdb_txn_commit -Wl,--wrap=vxc_lmdb_spill)
 vxc_test(storage table_index LINK vxc_state)
 vxc_test(storage table SOAK LINK vxc_state)
 vxc_test(storage verify LINK vxc_state)

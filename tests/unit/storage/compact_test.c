@@ -58,8 +58,8 @@ static void open_store(struct fixture *f)
 /* One commit of `count` counters from number `from` on. */
 static void commit(struct fixture *f, uint64_t from, size_t count, bool deleted)
 {
-    static uint8_t keys[BATCH][8];
-    static struct vxc_store_change changes[BATCH];
+    static uint8_t keys[MANY][8];
+    static struct vxc_store_change changes[MANY];
     static const uint8_t text[SIZE] = "a value";
     const struct vxc_store_meta meta = {.applied_index = ++f->index, .applied_term = 1};
 
@@ -431,6 +431,26 @@ static unsigned compactions_after_removing(size_t count, size_t step)
     return f.told;
 }
 
+static void rewriting_every_row_doubles_the_file_and_needs_no_compaction(void **state)
+{
+    struct fixture f = {.folder = make_folder(),
+                        .options = {.synchronous = true, .compacts = true}};
+    struct vxc_store_stats stats;
+
+    (void)state;
+    (void)snprintf(f.path, sizeof f.path, "%s/state", f.folder);
+    open_store(&f);
+    for (int round = 0; round < 3; round++) {
+        commit(&f, 0, MANY, false);
+    }
+    vxc_store_close(f.store);
+    open_store(&f);
+    vxc_store_stats(f.store, &stats);
+    assert_int_equal(f.told, 0);
+    assert_in_range(stats.file_bytes * 100 / stats.live_bytes, 195, 205);
+    deinit(&f);
+}
+
 static void holes_too_small_for_large_values_are_compacted_away(void **state)
 {
     (void)state;
@@ -455,6 +475,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(opening_makes_a_file_smaller_and_loses_nothing),
         cmocka_unit_test(an_idle_store_makes_its_file_smaller),
+        cmocka_unit_test(rewriting_every_row_doubles_the_file_and_needs_no_compaction),
         cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
         cmocka_unit_test(a_file_that_somebody_reads_stays),
         cmocka_unit_test(a_lock_file_of_another_file_is_not_believed),

@@ -1,12 +1,16 @@
 /* Large commits write their pages early. This depends on LMDB's behavior (lmdb/spill.h). */
 #include "lmdb_fixture.h"
 
+#include "storage/state/lmdb/spill.h"
+
 #include <errno.h>
 #include <lmdb.h>
 
 enum { ROWS = 50000, VALUE_SIZE = 200 };
 
 __typeof__(mdb_txn_commit) __real_mdb_txn_commit, __wrap_mdb_txn_commit;
+
+__typeof__(vxc_lmdb_spill) __real_vxc_lmdb_spill, __wrap_vxc_lmdb_spill;
 
 static char path[PATH_SIZE];
 static bool commits_fail;
@@ -29,6 +33,21 @@ int __wrap_mdb_txn_commit(MDB_txn *txn)
         return ENOSPC;
     }
     return __real_mdb_txn_commit(txn);
+}
+
+static uint64_t spills, spilled_bytes_max;
+
+/* For a commit that finds no free pages, so that the file grows by every page that it writes. */
+int __wrap_vxc_lmdb_spill(MDB_txn *txn, const char *database)
+{
+    const uint64_t before = file_bytes();
+    const int rc = __real_vxc_lmdb_spill(txn, database);
+
+    spills++;
+    if (file_bytes() - before > spilled_bytes_max) {
+        spilled_bytes_max = file_bytes() - before;
+    }
+    return rc;
 }
 
 static uint8_t keys[ROWS][8];
@@ -69,7 +88,7 @@ static void check_rows(struct vxc_store *store, uint64_t round)
 
 static void most_pages_are_written_early_and_count_only_after_the_commit(void **state)
 {
-    const struct vxc_store_options options = {.synchronous = true};
+    const struct vxc_store_options options = {.buffer_bytes_max = VXC_MIB, .synchronous = true};
     char *directory = make_folder();
     struct vxc_verify_report report;
     struct vxc_error err = {0, ""};
@@ -126,10 +145,46 @@ static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
     }
 }
 
+static void overwrites_are_counted_by_their_pages(void **state)
+{
+    static const struct {
+        size_t stride, value_size;
+    } cases[] = {
+        {1, VALUE_SIZE}, {40, VALUE_SIZE}, {1, VALUE_SIZE + 8}, {1, 4 * VALUE_SIZE}, {1, 1}};
+    const struct vxc_store_options options = {.buffer_bytes_max = VXC_MIB, .synchronous = true};
+    static const uint8_t value[4 * VALUE_SIZE];
+
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
+        const size_t rows = ROWS / cases[k].stride;
+        char *directory = make_folder();
+        struct vxc_store *store;
+        uint64_t before;
+
+        create_state(path, directory, 4 * VXC_KIB);
+        store = open_state(path, options);
+        start_commit(store, 0);
+        assert_true(vxc_store_collect(store));
+        for (size_t i = 0; i < rows; i++) {
+            changes[i].key = vxc_slice(keys[i * cases[k].stride], sizeof keys[i]);
+            changes[i].value = vxc_slice(value, cases[k].value_size);
+        }
+        before = file_bytes();
+        spills = spilled_bytes_max = 0;
+        commit_array(store, changes, rows, &(struct vxc_store_meta){.applied_index = 2});
+        assert_true(vxc_store_collect(store));
+        assert_in_range(spilled_bytes_max, 1, VXC_MIB + VXC_MIB / 8); /* with the branch pages */
+        assert_in_range(spills, 1, 4 * (file_bytes() - before) / VXC_MIB);
+        vxc_store_close(store);
+        remove_folder_of_test(directory);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(most_pages_are_written_early_and_count_only_after_the_commit),
+        cmocka_unit_test(overwrites_are_counted_by_their_pages),
         cmocka_unit_test(page_buffers_stay_within_their_limit_at_each_page_size),
     };
 
