@@ -194,9 +194,7 @@
 /* bytes of --memory that the row cache leaves to commits, requests, the log and snapshots */
 #define VXC_WORKING_BYTES_MIN (64ull * VXC_MIB)
 /* a longer replay reads a state that fits memory as a whole before */
-#define VXC_PRELOAD_LOG_BYTES    (16ull * VXC_MIB)
-#define VXC_FREEZE_ROWS          250000u /* dirty rows that start a commit under load … */
-#define VXC_FREEZE_ROWS_PER_PAGE 2u      /* … or so many per page of a large state */
+#define VXC_PRELOAD_LOG_BYTES (16ull * VXC_MIB)
 /* bytes of log that the state on disk lacks; an eighth starts a commit, and admission paces from
  * half of it on. It bounds the log's room on the disk, and what a start replays */
 #define VXC_LOG_UNSYNCED_MAX        (4096ull * VXC_MIB)

@@ -12,7 +12,7 @@ enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* places in configurations[] and l
 
 enum {
     WAIT_STEP_MS = 20,        /* between looks while waiting for a commit */
-    SORT_BYTES_PER_ROW = 96,  /* the lists in which a commit sorts its rows */
+    SORT_BYTES_PER_ROW = 56,  /* the lists in which a commit sorts its rows */
     MERGE_MS = 1000,          /* between merges of a commit without space: each visits all rows */
     EACH_WAIT_MS_MAX = 30000, /* the reference mode has no place to keep rows meanwhile */
 };
@@ -197,13 +197,11 @@ void vxc_freeze_collect(struct vxc_freeze *freeze)
     }
 }
 
-/* Rows of no order change a page each while there are fewer of them than pages. So the larger the
- * state, the larger is a commit. */
-static uint64_t commit_rows(const struct vxc_freeze *freeze)
+/* Bytes of the pages that a commit of the dirty rows may rewrite: one per row, or all of them. */
+static uint64_t changed_bytes(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
-    const uint64_t rows = freeze->state_bytes / freeze->page_size * VXC_FREEZE_ROWS_PER_PAGE;
-
-    return vxc_max_u64(rows, VXC_FREEZE_ROWS);
+    return vxc_min_u64(stats->dirty_rows * freeze->page_size,
+                       freeze->state_bytes + 2 * stats->frozen_bytes);
 }
 
 /* Whether a commit of the dirty rows may need all the memory or all the disk space that one has.
@@ -211,8 +209,7 @@ static uint64_t commit_rows(const struct vxc_freeze *freeze)
  * half empty. */
 static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
-    const uint64_t changed = vxc_min_u64(stats->dirty_rows * freeze->page_size,
-                                         freeze->state_bytes + 2 * stats->frozen_bytes);
+    const uint64_t changed = changed_bytes(freeze, stats);
     const uint64_t memory = vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) +
                             3 * stats->dirty_bytes + stats->dirty_rows * SORT_BYTES_PER_ROW;
 
@@ -228,8 +225,7 @@ static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_sta
     if (freeze->replaying) {
         return stats->dirty_bytes >= freeze->budget->dirty / 2;
     }
-    return stats->dirty_rows >= commit_rows(freeze) ||
-           freeze->logged_bytes - freeze->logged_at[FROZEN] >= freeze->budget->log / 8 ||
+    return freeze->logged_bytes - freeze->logged_at[FROZEN] >= freeze->budget->log / 8 ||
            stats->dirty_bytes >= freeze->budget->dirty / 4;
 }
 
@@ -283,8 +279,12 @@ static void maybe_sync(struct vxc_freeze *freeze)
 /* When what is applied becomes due by age, if nothing more is applied. */
 static uint64_t due_ms(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
+    const uint64_t loaded_ms =
+        vxc_min_u64(vxc_max_u64(changed_bytes(freeze, stats) * 1000 / VXC_FREEZE_BYTES_PER_S,
+                                VXC_FREEZE_LOADED_MS_MIN),
+                    VXC_FREEZE_LOADED_MS_MAX);
     const uint64_t most_ms =
-        stats->dirty_rows < VXC_FREEZE_MANY_ROWS ? VXC_FREEZE_TRICKLE_MS : VXC_FREEZE_LOADED_MS;
+        stats->dirty_rows < VXC_FREEZE_MANY_ROWS ? VXC_FREEZE_TRICKLE_MS : loaded_ms;
 
     return vxc_min_u64(freeze->newest_ms + freeze->idle_ms, freeze->applied_ms + most_ms);
 }

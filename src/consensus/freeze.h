@@ -3,15 +3,15 @@
  * A freeze happens at an entry boundary, and one commit runs at a time. Only a checkpoint freezes
  * while a commit runs. Otherwise:
  *
- *   by size  at VXC_FREEZE_ROWS, or VXC_FREEZE_ROWS_PER_PAGE of a large state, because large
- *            commits drain five times as fast; at a quarter of the budget for changed rows, and
- *            while the log is replayed only at half of it, so that the node is ready sooner;
- *            at an eighth of the budget for the log; and when the commit would need all the
+ *   by size  at a quarter of the budget for changed rows, and while the log is replayed only at
+ *            half of it, so that the node is ready sooner; at an eighth of the budget for the log,
+ *            which bounds the replay after a crash; and when the commit would need all the
  *            memory of its budget. Apply then waits until the commit can begin
  *   by age   VXC_FREEZE_IDLE_MS after the newest change: the node is idle. Each commit is flushed,
  *            and a flush of the log waits for the pages that it writes; so while changes go on, one
- *            comes when the oldest change is VXC_FREEZE_TRICKLE_MS old, and with many changed rows
- *            VXC_FREEZE_LOADED_MS. The first kind is paced (vxc_store_pace) while that load lasts
+ *            comes when the oldest change is VXC_FREEZE_TRICKLE_MS old, and is paced
+ *            (vxc_store_pace) while that load lasts. With many changed rows, most of the cost is
+ *            per page, so the age grows with the pages that the commit would rewrite
  *
  * Truncation: when what is committed is VXC_SYNC_LOG_BYTES of log ahead of the last sync, and at a
  * clean stop, the store is synced. What the sync covers becomes the log's base, and the caller cuts
@@ -41,8 +41,11 @@
 enum {
     VXC_FREEZE_MANY_ROWS = 10000, /* more than one client changes that waits for each answer */
     VXC_FREEZE_TRICKLE_MS = 1500, /* dump tools see a value at most this and one commit later */
-    VXC_FREEZE_LOADED_MS = 5000,  /* the same under load */
-    VXC_FREEZE_LOOK_MS = 100,     /* between looks at the store's statistics, which are costly */
+    /* the same under load: the time to rewrite the changed pages at this rate, within these bounds */
+    VXC_FREEZE_BYTES_PER_S = 64 * 1024 * 1024,
+    VXC_FREEZE_LOADED_MS_MIN = 5000,
+    VXC_FREEZE_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */
+    VXC_FREEZE_LOOK_MS = 100, /* between looks at the store's statistics, which are costly */
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* bytes of log between syncs: half the trailing part */
 };
 

@@ -395,7 +395,7 @@ static int run(struct bench *b, const char *folder, uint64_t clean_bytes_max)
     bench_load(b);
     bench_get(b);
     bench_overwrite(b);
-    bench_steady(b, VXC_FREEZE_ROWS, "steady state, commits of 250k rows");
+    bench_steady(b, 250000, "steady state, commits of 250k rows");
     bench_pages(b);
     bench_queue(b);
     vxc_table_free(b->table);

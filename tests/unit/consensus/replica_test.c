@@ -509,6 +509,48 @@ static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
     world_destroy(&world);
 }
 
+/* The age in ms at which a continuous load is committed, if it has changed so many bytes of pages. */
+static uint64_t commit_age_under_load(uint64_t changed_bytes)
+{
+    enum { STEP_MS = VXC_FREEZE_IDLE_MS / 2 };
+    static struct write writes[VXC_FREEZE_MANY_ROWS];
+    struct world world;
+    struct vxc_freeze *freeze;
+    uint64_t committed, age_ms = 0;
+
+    begin(&world, &(struct world_options){.seed = 8, .synchronous = true, .lockstep = true});
+    vxc_replica_settle(world.replica);
+    freeze = &world.replica->freeze;
+    freeze->state_bytes = changed_bytes;
+    freeze->page_size = changed_bytes / VXC_FREEZE_MANY_ROWS + 1;
+    committed = freeze->committed.index;
+    for (int i = 0; i < VXC_FREEZE_MANY_ROWS; i++) {
+        char key[32];
+
+        (void)snprintf(key, sizeof key, "key-%d", i);
+        assert_int_equal(world_put(&world, &writes[i], key, text("v")), 0);
+    }
+    world_wait(&world, &writes[VXC_FREEZE_MANY_ROWS - 1]);
+    for (; freeze->committed.index == committed; age_ms += STEP_MS) {
+        assert_true(age_ms < 2 * VXC_FREEZE_LOADED_MS_MAX);
+        assert_int_equal(world_put(&world, &writes[0], "k", text("v")), 0);
+        while (!writes[0].done) {
+            world_turn(&world, 0);
+        }
+        world_turn(&world, STEP_MS);
+    }
+    world_destroy(&world);
+    return age_ms;
+}
+
+static void the_commit_interval_grows_with_the_changed_pages(void **state)
+{
+    (void)state;
+    assert_in_range(commit_age_under_load(VXC_MIB), 4800, 5100);
+    assert_in_range(commit_age_under_load(640ull * VXC_MIB), 9800, 10100);
+    assert_in_range(commit_age_under_load(1500ull * VXC_MIB), 19800, 20100);
+}
+
 /* Puts of 1 MB each, one after the other over so many keys, while the clock stands still. */
 static void put_much_at_once(struct world *world, int count, int keys)
 {
@@ -1229,6 +1271,7 @@ int main(void)
         cmocka_unit_test(idle_primary_reaps_what_falls_due),
         cmocka_unit_test(cluster_time_goes_on_from_the_last_stamp_after_a_reboot),
         cmocka_unit_test(idle_state_reaches_the_store_within_the_freeze_age),
+        cmocka_unit_test(the_commit_interval_grows_with_the_changed_pages),
         cmocka_unit_test(much_at_once_is_frozen_by_size_without_waiting_for_age),
         cmocka_unit_test(much_log_is_committed_though_few_rows_changed),
         cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
