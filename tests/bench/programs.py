@@ -219,10 +219,18 @@ class Vxcd:
         return time.perf_counter() - started
 
     def has_background_work(self) -> bool:
-        """An LMDB commit is due, or a compaction: half of the state file is free, and at least 64 MiB."""
+        """An LMDB commit is due, or a compaction: the free pages are 9/8 of the others, and at least 64 MiB."""
         status = self.status()
         return (status["lmdb_applied_index"] < status["applied_index"]
-                or status["store"]["free_bytes"] >= max(status["store"]["file_bytes"] / 2, 64 << 20))
+                or status["store"]["free_bytes"] >= max(status["store"]["file_bytes"] * 9 / 17, 64 << 20))
+
+    def start_puts(self, keys: int, count: int) -> subprocess.Popen:
+        """Starts a load that exits with the node, and returns when it has completed `count` puts."""
+        before = self.status()["commands_total"]
+        load = spawn(self.bench_command("map-put", no_fill=True, connections=50, pipeline=16, seconds=120, keys=keys,
+                                        value_size=64), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        until(lambda: self.status()["commands_total"] > before + count, 120, "the load to start")
+        return load
 
     def kill(self):
         self.process.kill()

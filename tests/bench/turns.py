@@ -41,6 +41,10 @@ def cpu_us(runs: list[Run], key: str = "cpu_s") -> float:
     return 1e6 * sum(run[key] for run in runs) / sum(run["operations"] for run in runs)
 
 
+def cpu_ratio(runs: Runs) -> float:
+    return cpu_us(runs["ours"]) / cpu_us(runs["valkey"])
+
+
 class Pair:
     """A new vxcd and, if it is a peer, a new Valkey, with exactly the keys that the loads use."""
 

@@ -1,9 +1,8 @@
 """How long a node takes to be ready, and what it weighs when it idles."""
-import subprocess
 import time
 
 import figures
-from programs import Vxcd, anonymous_bytes, spawn, until
+from programs import Vxcd, anonymous_bytes
 
 NAME, TITLE = "readiness", "Start-up time and idle memory"
 ENTRIES, VALUE_SIZE = 1_000_000, 64
@@ -22,11 +21,7 @@ def _fresh(ctx):
 
 def _killed(ctx, node):
     """Ready again after kill -9 in the middle of a load."""
-    load = spawn(node.bench_command("map-put", connections=50, pipeline=16, seconds=60, keys=ctx.keys(ENTRIES),
-                                    value_size=VALUE_SIZE),
-                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    before = node.status()["commands_total"]
-    until(lambda: node.status()["commands_total"] > before + ctx.count(400_000), 60, "the load to start")
+    load = node.start_puts(ctx.keys(ENTRIES), ctx.count(400_000))
     node.kill()
     load.wait()  # it sees that the server is gone
     node.start()

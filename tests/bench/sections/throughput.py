@@ -56,6 +56,9 @@ def targets(raw: Results) -> list[dict]:
         elif valkey:
             found.append(figures.at_least(row.name + ", relative to Valkey", rate / turns.median(valkey),
                                           row.ratio_min, "times"))
+    if raw[ROWS[0].name]["valkey"]:
+        found.append(figures.at_most(ROWS[0].name + ", server CPU relative to Valkey",
+                                     turns.cpu_ratio(raw[ROWS[0].name]), 0.6, "times"))
     return found
 
 
