@@ -20,7 +20,7 @@ IN_FLIGHT_MAX = 4096  # calls per application, as in the Java client
 BUSY_RETRY_SECONDS = 0.02
 RUN_SECONDS_MAX = 300
 RECEIVE_SIZE = 1 << 20
-UNSEQUENCED = {"hello", "session_open", "session_close", "node_get", "registration_get"}
+UNSEQUENCED = {"hello", "session_open", "session_close", "ping", "node_get", "registration_get"}
 HEADER = struct.Struct("<4xIxBHI")  # size, flags, kind, request id
 ERROR_REPLY, EVENT_RESYNC = wire.KINDS["error_reply"], wire.KINDS["event_resync"]
 

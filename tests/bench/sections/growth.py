@@ -201,7 +201,11 @@ def render(raw):
 
 def summary(raw: dict) -> figures.Summary:
     keys = ["few shared", "many shared", "many separate", *PEERS]
-    for key in keys:
+    for key in [*keys, "restart"]:
         if not _finished(raw, key) or _failed(raw["runs"][key]):
             raise BenchError('the workload "%s" had failures; see the report' % key)
-    return {"seconds": {key: _median(raw, key, "seconds") for key in keys}}
+    fleet = raw["sizes"]["fleet"]
+    return {"seconds": {key: _median(raw, key, "seconds") for key in keys},
+            "restart": {"applications": fleet, "addresses": raw["sizes"]["addresses"],
+                        "cpu_ms": 1000 * _median(raw, "restart", "cpu_s") / fleet,
+                        "event_mb": _median(raw, "restart", "event_bytes") / 1e6 / fleet}}
