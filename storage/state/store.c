@@ -343,6 +343,8 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     store->writer.applied_index = store->meta.applied_index;
     store->writer.garbage_left = has_garbage(store);
     store->writer.live_bytes = vxc_store_measure(store, store->reader);
+    store->writer.freed_much =
+        vxc_store_file_bytes(store) >= store->writer.live_bytes + VXC_COMMIT_PAGES_BYTES_MIN;
     store->stats.live_bytes = store->writer.live_bytes;
     store->stats.garbage_left = store->writer.garbage_left;
     if (!store->options.read_only) {

@@ -440,11 +440,13 @@ static void rewriting_every_row_doubles_the_file_and_needs_no_compaction(void **
     (void)state;
     (void)snprintf(f.path, sizeof f.path, "%s/state", f.folder);
     open_store(&f);
-    for (int round = 0; round < 3; round++) {
+    for (int round = 0; round < 4; round++) {
         commit(&f, 0, MANY, false);
+        if (round >= 2) {
+            vxc_store_close(f.store);
+            open_store(&f);
+        }
     }
-    vxc_store_close(f.store);
-    open_store(&f);
     vxc_store_stats(f.store, &stats);
     assert_int_equal(f.told, 0);
     assert_in_range(stats.file_bytes * 100 / stats.live_bytes, 195, 205);
