@@ -21,6 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { GIVE_WAY_BYTES = 256 * 1024 }; /* are checked in about 200 us */
+
 static int failed(struct vxc_error *err, const char *doing, const char *path)
 {
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
@@ -29,6 +31,15 @@ static int failed(struct vxc_error *err, const char *doing, const char *path)
 }
 
 /* ---- from beginning to end ---- */
+
+/* A new snapshot is read back on a machine that may be serving clients. The shortest sleep ends the
+ * time slice, for which their threads could wait milliseconds. */
+static void give_way(uint64_t before, uint64_t after)
+{
+    if (before / GIVE_WAY_BYTES != after / GIVE_WAY_BYTES) {
+        (void)usleep(1); /* an interruption is harmless */
+    }
+}
 
 /* Reads on to the end; what comes is written to `out` when that is a descriptor. */
 static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
@@ -43,6 +54,9 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
     while ((rv = vxc_image_reader_next(r, &raw, err)) == 0) {
         if (out >= 0 && vxc_disk_write(out, written, raw.data, raw.size) != 0) {
             return failed(err, "write", out_path);
+        }
+        if (out < 0) {
+            give_way(written, written + raw.size);
         }
         written += raw.size;
         if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {

@@ -8,8 +8,10 @@
 
 #include "storage/image/image.h"
 
-#define VXC_IMAGE_VERSION        1u
-#define VXC_IMAGE_CHUNK_SIZE     (1u * VXC_MIB) /* bytes; memory of a writer is four of these */
+#define VXC_IMAGE_VERSION 1u
+/* Bytes that a paced writer compresses between two pauses, in about 150 us. The scheduler lets even
+ * a thread of low priority finish its time slice, so a request can wait for a whole chunk. */
+#define VXC_IMAGE_CHUNK_SIZE     (64u * 1024)
 #define VXC_IMAGE_CHUNK_SIZE_MIN 4096u
 #define VXC_IMAGE_CHUNK_SIZE_MAX (16u * VXC_MIB) /* bytes a reader is ready to allocate */
 
