@@ -21,6 +21,8 @@ enum {
                                 that nobody asks for */
     READ_SIZE = 64 * 1024,   /* so that the node's turns stay short for others: it may answer all */
     READS_UNDER_WAY_MAX = 8, /* in one */
+    /* One read at a time keeps up with the node while no more than this remains to be requested. */
+    BACKLOG_BYTES = 4 * 1024 * 1024,
 };
 
 struct save;
@@ -208,10 +210,13 @@ static void ask_piece(struct save *s, struct piece *piece, uint32_t size)
 }
 
 /* Asks for what the node has written and nobody asked for: whole pieces while it still writes, and
- * none while a reader has yet to take what came. */
+ * none while a reader has yet to take what came. A batch of reads delays the node's other clients,
+ * so they are pipelined only when that shortens the save. */
 static void ask_pieces(struct save *s)
 {
-    for (size_t i = 0; s->code == 0 && i < READS_UNDER_WAY_MAX; i++) {
+    const bool keeps_up = !s->image.ready && s->image.file_bytes - s->asked <= BACKLOG_BYTES;
+
+    for (size_t i = 0; s->code == 0 && i < (keeps_up ? 1 : READS_UNDER_WAY_MAX); i++) {
         const uint64_t more = s->image.file_bytes - s->asked;
 
         if (more == 0 || (more < READ_SIZE && !s->image.ready) || left(s) > READ_SIZE) {
