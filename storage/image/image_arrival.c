@@ -35,6 +35,7 @@ static int open_file(const char *path, int flags, uint64_t file_bytes,
 int vxc_image_arrival_begin(const char *path, uint64_t file_bytes,
                             struct vxc_image_arrival *arrival, struct vxc_error *err)
 {
+    (void)unlink(path); /* ext4 flushes a truncated file when it is closed */
     return open_file(path, O_CREAT | O_TRUNC, file_bytes, arrival, err);
 }
 
@@ -161,7 +162,6 @@ static int keep(struct vxc_image_arrival *a, struct vxc_slice part, struct vxc_e
 
         return vxc_error_set(err, code, "cannot write the received snapshot: %s", strerror(errno));
     }
-    vxc_disk_begin_flush(a->fd, a->good, part.size);
     a->good += part.size;
     return 0;
 }
