@@ -213,6 +213,10 @@ struct vxc_replica_member {
 /* Fills at most VXC_CONFIGURATION_MEMBERS_MAX and returns how many. */
 uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_replica_member *members);
 
+/* Whether this node is the primary, and tolerates a failure without member `id`: that is a standby,
+ * and there are at least three voters, all reachable. */
+bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id);
+
 /* The index of the last configuration entry that is applied. */
 uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica);
 

@@ -27,6 +27,25 @@ bool vxc_replica_is_present(const struct vxc_replica *replica, uint64_t id)
            vxc_replica_peer(replica, id)->answered_round >= replica->change.roll_call;
 }
 
+bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_replica_members(replica, members);
+    uint32_t voters = 0;
+
+    for (const struct vxc_replica_member *m = members; m < members + count; m++) {
+        if (m->role != VXC_MEMBER_VOTER) {
+            continue;
+        }
+        if (m->id == id ||
+            (m->id != replica->options.node_id && !vxc_replica_is_up(replica, m->id))) {
+            return false;
+        }
+        voters++;
+    }
+    return replica->role == VXC_ENGINE_LEADER && voters >= 3;
+}
+
 /* Would it take part in a decision? */
 static bool is_well(void *data, uint64_t id)
 {

@@ -88,6 +88,30 @@ static void the_new_one_may_come_before_the_lost_one_goes(void **state)
     cluster_destroy(&c);
 }
 
+static void a_standby_is_needed_while_no_failure_is_tolerated(void **state)
+{
+    struct cluster c;
+    const struct vxc_replica *replica;
+    uint64_t id, lost;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    id = primary(&c);
+    lost = another(&c, id);
+    replica = c.worlds[id].replica;
+    change(&c, vxc_replica_add_standby, 4);
+    settle(&c);
+    assert_true(vxc_replica_can_do_without(replica, 4));
+    assert_false(vxc_replica_can_do_without(replica, lost));
+    assert_false(vxc_replica_can_do_without(c.worlds[lost].replica, 4));
+    crash(&c, lost);
+    turns(&c, SILENT_TURNS);
+    assert_false(vxc_replica_can_do_without(replica, 4));
+    change(&c, vxc_replica_remove, lost);
+    assert_false(vxc_replica_can_do_without(replica, 4));
+    cluster_destroy(&c);
+}
+
 /* The configuration that makes the new one a voter has reached one of the others and not the new
  * one itself when the primary ends and comes back: it takes the new one's vote to elect anybody. */
 static void who_was_promoted_votes_before_it_knows(void **state)
@@ -191,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(three_of_five_remove_the_two_that_are_lost),
         cmocka_unit_test(the_new_one_may_come_before_the_lost_one_goes),
+        cmocka_unit_test(a_standby_is_needed_while_no_failure_is_tolerated),
         cmocka_unit_test(who_was_promoted_votes_before_it_knows),
         cmocka_unit_test(nothing_is_changed_that_no_majority_could_decide),
         cmocka_unit_test(guard_g11_rolls_back_only_the_truncated_change),
