@@ -20,12 +20,14 @@ bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms)
 }
 
 void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, uint64_t work,
-                   const struct vxc_store_stats *store, uint64_t disk_free_bytes)
+                   const struct vxc_store_stats *store, uint64_t log_bytes,
+                   uint64_t disk_free_bytes)
 {
     if (pace->file_bytes_max == 0) {
-        pace->file_bytes_max =
-            store->file_bytes + vxc_min_u64(store->live_bytes / 2, disk_free_bytes / 4) + 1;
-    } else if (store->file_bytes >= pace->file_bytes_max || store->no_space) {
+        pace->growth_bytes_max = vxc_min_u64(store->live_bytes / 2, disk_free_bytes / 4);
+        pace->file_bytes_max = store->file_bytes + pace->growth_bytes_max + 1;
+    } else if (store->file_bytes >= pace->file_bytes_max || log_bytes > pace->growth_bytes_max ||
+               store->no_space) {
         vxc_pace_end(pace);
     } else {
         atomic_store(&pace->pauses, (work - pace->work) * 1000 >=

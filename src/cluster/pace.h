@@ -1,9 +1,13 @@
 /* Pacing of a snapshot that nothing urgent waits for.
  *
- * A low priority does not keep a snapshot from delaying clients: it also occupies the disk and the
- * event loop. So while the node is serving requests, the snapshot's thread works a quarter of the
- * time. LMDB cannot reuse pages during a snapshot, so pacing ends when the state file has grown by
- * half of the state or by a quarter of the free disk space. */
+ * A low priority does not keep a snapshot from delaying clients: its thread finishes each time
+ * slice, and it also occupies the disk, the network and the event loop. So while the node is
+ * serving requests, that thread works a quarter of the time, in short steps, and a member receives
+ * the snapshot at a fixed rate.
+ *
+ * LMDB cannot reuse pages while a snapshot is written, and the Raft log is held for a member that
+ * receives one. Pacing therefore ends when either has grown by half of the state or by a quarter
+ * of the free disk space. */
 #ifndef VXC_CLUSTER_PACE_H
 #define VXC_CLUSTER_PACE_H
 
@@ -15,23 +19,27 @@
 
 enum {
     VXC_PACE_LOOK_MS = 100,
-    VXC_PACE_BUSY_WORK_PER_S = 200, /* row operations; an idle node does far fewer */
-    VXC_PACE_PAUSE_TIMES = 3,       /* the CPU time used since the last pause */
+    VXC_PACE_BUSY_WORK_PER_S = 200,         /* row operations; an idle node does far fewer */
+    VXC_PACE_PAUSE_TIMES = 3,               /* the CPU time used since the last pause */
+    VXC_PACE_SEND_BYTES_PER_MS = 32 * 1024, /* to each member: a quarter of a 1 Gbit/s link */
+    VXC_PACE_SEND_MS = 2,                   /* between two pieces */
 };
 
 struct vxc_pace {
     bool ended;
     uint64_t looked_ms, work;
     uint64_t file_bytes_max; /* 0 = not looked yet */
+    uint64_t growth_bytes_max;
     atomic_bool pauses;
     uint64_t cpu_ns; /* of the snapshot's thread at its last pause; only that thread uses it */
 };
 
-/* Loop thread. `work` is vxc_fsm_work(). */
+/* Loop thread. `work` is vxc_fsm_work(), and `log_bytes` the held log. */
 void vxc_pace_init(struct vxc_pace *pace);
 bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
 void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, uint64_t work,
-                   const struct vxc_store_stats *store, uint64_t disk_free_bytes);
+                   const struct vxc_store_stats *store, uint64_t log_bytes,
+                   uint64_t disk_free_bytes);
 /* The rest of the snapshot runs at full speed. */
 void vxc_pace_end(struct vxc_pace *pace);
 

@@ -451,10 +451,7 @@ static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compressi
     }
     s = admit(all, owner);
     if (s == NULL) {
-        s = in_progress(all);
-        if (s != NULL) {
-            vxc_pace_end(&s->pace);
-        }
+        vxc_snapshots_hurry(all);
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
     s->state = COMMITTING;
@@ -552,16 +549,26 @@ uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, struct vxc_replica *repli
     return wait_ms;
 }
 
-void vxc_snapshots_pace(struct vxc_snapshots *all, uint64_t work)
+void vxc_snapshots_pace(struct vxc_snapshots *all, uint64_t work, uint64_t log_bytes)
 {
-    struct snapshot *s = in_progress(all);
-    struct vxc_store_space space;
-    struct vxc_store_stats stats;
+    struct vxc_store *store = all->options.store;
 
-    if (s != NULL && s->state == WRITING && vxc_pace_is_due(&s->pace, now_ms(all))) {
-        vxc_store_stats(all->options.store, &stats);
-        vxc_pace_look(&s->pace, now_ms(all), work, &stats,
-                      vxc_store_space(all->options.store, &space) ? space.disk_free : UINT64_MAX);
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        struct vxc_store_space space;
+        struct vxc_store_stats stats;
+
+        if ((s->state == WRITING || s->state == READY) && vxc_pace_is_due(&s->pace, now_ms(all))) {
+            vxc_store_stats(store, &stats);
+            vxc_pace_look(&s->pace, now_ms(all), work, &stats, log_bytes,
+                          vxc_store_space(store, &space) ? space.disk_free : UINT64_MAX);
+        }
+    }
+}
+
+void vxc_snapshots_hurry(struct vxc_snapshots *all)
+{
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        vxc_pace_end(&s->pace);
     }
 }
 
@@ -638,6 +645,7 @@ int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id
     }
     *view = (struct vxc_snapshot_view){.id = s->id,
                                        .step = (uint8_t)atomic_load(&s->step),
+                                       .is_paced = atomic_load(&s->pace.pauses),
                                        .done = atomic_load(&s->done),
                                        .total = atomic_load(&s->total),
                                        .file_bytes = file_bytes(s),

@@ -73,13 +73,16 @@ void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
 void vxc_snapshots_await(struct vxc_snapshots *snapshots, uint64_t index);
 /* Part of each turn; returns ms until it wants the next. */
 uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, struct vxc_replica *replica);
-/* Called each turn, this slows the snapshot in progress while clients are active (pace.h). `work`
- * is vxc_fsm_work(). Snapshots for other members are not paced. */
-void vxc_snapshots_pace(struct vxc_snapshots *snapshots, uint64_t work);
+/* Called each turn, this slows snapshots while clients are active (pace.h). `work` is
+ * vxc_fsm_work(), and `log_bytes` the Raft log that is held for them. */
+void vxc_snapshots_pace(struct vxc_snapshots *snapshots, uint64_t work, uint64_t log_bytes);
+/* The existing snapshots are no longer paced. */
+void vxc_snapshots_hurry(struct vxc_snapshots *snapshots);
 
 struct vxc_snapshot_view {
     uint64_t id;
-    uint8_t step; /* enum vxc_image_step */
+    uint8_t step;  /* enum vxc_image_step */
+    bool is_paced; /* at present; a reader should be slow too */
     uint64_t done, total;
     uint64_t file_bytes;                /* that can be read by now; all of it once it is ready */
     const struct vxc_image_info *image; /* NULL until it is ready */

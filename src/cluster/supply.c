@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "cluster/pace.h"
 #include "consensus/remote.h"
 
 #include <inttypes.h>
@@ -31,6 +32,7 @@ struct consumer {
     uint64_t index; /* it wants one that ends there or later */
     uint64_t heard_ms;
     uint64_t offered_ms;
+    uint64_t sent_ms; /* the last piece */
     uint32_t questions_count;
     struct question questions[QUESTIONS_MAX]; /* oldest first */
 };
@@ -47,6 +49,9 @@ struct vxc_supply {
     bool begun;     /* there is an image, or it is being made */
     bool ready;
     bool held;                  /* the log is */
+    bool is_paced;              /* at present */
+    bool has_failed;            /* a transfer was abandoned, and no peer has caught up since */
+    uint64_t held_index;        /* after this entry */
     uint64_t id;                /* of the snapshot */
     uint64_t state_bytes;       /* in use when the image was begun */
     uint64_t failed_ms;         /* the last one could not be made: the next one waits */
@@ -183,6 +188,7 @@ static void hold(struct vxc_supply *s, uint64_t index)
 {
     vxc_replica_hold_log(s->replica, index);
     s->held = true;
+    s->held_index = index;
 }
 
 static void let_go(struct vxc_supply *s)
@@ -218,6 +224,7 @@ static void postpone_remote(struct vxc_supply *s, const char *why)
 static void abandon(struct vxc_supply *s, const char *why)
 {
     give_up(s, why);
+    s->has_failed = true;
     if (has_only_remote(s)) {
         postpone_remote(s, why);
     }
@@ -337,7 +344,10 @@ static void look(struct vxc_supply *s)
         s->begun = false;
         abandon(s, err.text);
         refuse_waiting(s);
-    } else if (view.image == NULL) {
+        return;
+    }
+    s->is_paced = view.is_paced;
+    if (view.image == NULL) {
         s->progress = view.step + view.done + view.file_bytes;
     } else if (!s->ready) {
         s->info = *view.image;
@@ -394,6 +404,7 @@ static void judge(struct vxc_supply *s)
 
         if (c->peer != 0 && s->ready && c->behind && has_caught_up(s, c->peer)) {
             s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
+            s->has_failed = false;
             *c = (struct consumer){0};
         } else if (c->peer != 0 && now_ms(s) - c->heard_ms > VXC_SNAPSHOT_IDLE_MS) {
             *c = (struct consumer){0};
@@ -402,6 +413,28 @@ static void judge(struct vxc_supply *s)
     if (s->begun) {
         judge_image(s);
     }
+}
+
+/* Pacing must not prolong a loss of redundancy, nor be the reason that a transfer fails. */
+static bool is_urgent(const struct vxc_supply *s, uint64_t log_bytes)
+{
+    for (const struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+        if (c->peer != 0 && (is_remote(s, c) || !vxc_replica_can_do_without(s->replica, c->peer))) {
+            return true;
+        }
+    }
+    return s->has_failed || log_bytes > held_bytes_max(s) / 4 ||
+           vxc_replica_is_low_on_space(s->replica);
+}
+
+static void pace(struct vxc_supply *s)
+{
+    const uint64_t log_bytes = vxc_log_bytes_after(s->log, s->held_index);
+
+    if (is_urgent(s, log_bytes)) {
+        vxc_snapshots_hurry(s->snapshots);
+    }
+    vxc_snapshots_pace(s->snapshots, vxc_fsm_work(s->fsm), log_bytes);
 }
 
 /* ---- answers ---- */
@@ -433,28 +466,41 @@ static void name_image(struct vxc_supply *s, struct consumer *c)
     c->asked = false;
 }
 
-/* The bytes asked for, or why not. False when the connection is full. */
-static bool answer(struct vxc_supply *s, const struct consumer *c, const struct question *q,
-                   uint64_t *sent)
+/* How much of a request for `size` bytes may be sent now. Longer turns send larger pieces, so the
+ * rate does not depend on the load. */
+static uint32_t piece_size(const struct vxc_supply *s, const struct consumer *c, uint32_t size)
+{
+    const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
+
+    return s->is_paced ? (uint32_t)vxc_min_u64(size, elapsed_ms * VXC_PACE_SEND_BYTES_PER_MS)
+                       : size;
+}
+
+/* Sends the next piece of the oldest request, or the reason why there is none. */
+static void answer_some(struct vxc_supply *s, struct consumer *c, uint64_t *sent)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
+    struct question *q = &c->questions[0];
     struct vxc_error err = {0};
-    int rv = vxc_snapshots_read(s->snapshots, s, s->id, q->offset, q->size, &s->piece, &err);
+    uint32_t size;
+    int rv;
 
+    if (c->questions_count == 0 || (s->is_paced && now_ms(s) - c->sent_ms < VXC_PACE_SEND_MS)) {
+        return;
+    }
+    size = piece_size(s, c, q->size);
+    rv = vxc_snapshots_read(s->snapshots, s, s->id, q->offset, size, &s->piece, &err);
     m.peer_image_bytes.image = name_of(s);
     m.peer_image_bytes.offset = q->offset;
     m.peer_image_bytes.code = rv;
     m.peer_image_bytes.bytes = rv == 0 ? vxc_buffer_slice(&s->piece) : vxc_slice(NULL, 0);
     if (s->options.send(s->options.data, c->peer, &m) == VXC_EBUSY) {
-        return false;
+        return;
     }
     *sent += m.peer_image_bytes.bytes.size;
-    return true;
-}
-
-static void answer_some(struct vxc_supply *s, struct consumer *c, uint64_t *sent)
-{
-    if (c->questions_count == 0 || !answer(s, c, &c->questions[0], sent)) {
+    c->sent_ms = now_ms(s);
+    if (size < q->size && m.peer_image_bytes.bytes.size == size) {
+        *q = (struct question){.offset = q->offset + size, .size = q->size - size};
         return;
     }
     c->questions_count--;
@@ -570,6 +616,9 @@ uint64_t vxc_supply_turn(struct vxc_supply *s)
     wait_ms = vxc_snapshots_turn(s->snapshots, s->replica);
     if (!s->begun && !has_consumers(s)) {
         return wait_ms;
+    }
+    if (s->begun) {
+        pace(s);
     }
     look(s);
     judge(s);

@@ -14,6 +14,9 @@
  *   peer_image_read  → peer_image_bytes, in order, as far as the connection takes them; at most
  *                    VXC_PEER_IMAGE_TURN_BYTES per turn, so that heartbeats pass between
  *
+ * While clients are active, the primary paces both the making and the sending (pace.h), unless the
+ * cluster lacks redundancy or the transfer is at risk.
+ *
  * The image is given up, and its log let go, when no peer has asked for it for VXC_SNAPSHOT_IDLE_MS
  * and none still has to reach its end. It is also given up when the log after it has grown over
  * VXC_LOG_HELD_BYTES_MAX or the retention limit, whichever is larger. Then a peer that still

@@ -16,5 +16,6 @@ vxc_test(cluster cluster SOURCES ${CALLER} LINK vxc_node Threads::Threads)
 vxc_test(cluster fetch LINK vxc_cluster)
 vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
-    -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space)
+    -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
+    -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work)
 vxc_test(cluster snapshot SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)

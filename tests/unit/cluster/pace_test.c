@@ -16,7 +16,7 @@ enum { BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000, PLENTY = 10000
 static int sleeps;
 static struct vxc_pace pace;
 static struct vxc_store_stats store;
-static uint64_t now_ms, total_work;
+static uint64_t now_ms, total_work, log_bytes;
 
 int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
 {
@@ -32,7 +32,7 @@ static bool pauses_after(uint64_t work, uint64_t disk_free)
     now_ms += VXC_PACE_LOOK_MS;
     total_work += work;
     if (vxc_pace_is_due(&pace, now_ms)) {
-        vxc_pace_look(&pace, now_ms, total_work, &store, disk_free);
+        vxc_pace_look(&pace, now_ms, total_work, &store, log_bytes, disk_free);
     }
     sleeps = 0;
     vxc_pace_pause(&pace);
@@ -42,6 +42,7 @@ static bool pauses_after(uint64_t work, uint64_t disk_free)
 static void begin(uint64_t disk_free)
 {
     store = (struct vxc_store_stats){.file_bytes = 3000, .live_bytes = 2000};
+    log_bytes = 0;
     vxc_pace_init(&pace);
     assert_false(pauses_after(BUSY, disk_free));
 }
@@ -74,6 +75,17 @@ static void growth_of_the_state_file_ends_the_pauses(void **state)
     }
 }
 
+static void growth_of_the_held_log_ends_the_pauses(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    store.file_bytes += 1000;
+    log_bytes = 1000;
+    assert_true(pauses_after(BUSY, PLENTY));
+    log_bytes++;
+    assert_false(pauses_after(BUSY, PLENTY));
+}
+
 static void a_commit_without_disk_space_ends_the_pauses(void **state)
 {
     (void)state;
@@ -87,6 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
         cmocka_unit_test(growth_of_the_state_file_ends_the_pauses),
+        cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),
         cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
     };
 

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "cluster/fetch.h"
+#include "cluster/pace.h"
 #include "cluster/supply.h"
 #include "consensus/freeze.h"
 #include "lib/environment.h"
@@ -38,7 +39,11 @@ struct world {
     bool full;   /* the connection takes no pieces */
     bool remote; /* the peers are standbys in another site */
     bool low_on_space;
-    uint64_t pieces, named, wasted;
+    bool is_redundant;    /* the cluster can do without the peers */
+    uint64_t match_index; /* of the first peer; 0 = it is not a member */
+    bool has_clients;     /* imaginary ones */
+    uint64_t work;        /* that they have caused */
+    uint64_t pieces, named, wasted, sent_bytes;
     struct vxc_error err;
 };
 
@@ -74,6 +79,7 @@ static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
             return VXC_EBUSY;
         }
         w->pieces++;
+        w->sent_bytes += message->peer_image_bytes.bytes.size;
     }
     w->named += message->kind == VXC_KIND_PEER_IMAGE;
     p = &w->parcels[i][w->parcel_count[i]++];
@@ -558,6 +564,129 @@ static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **s
     unmake_world(&w);
 }
 
+/* ---- replay and pacing ---- */
+
+__typeof__(vxc_replica_members) __real_vxc_replica_members, __wrap_vxc_replica_members;
+__typeof__(vxc_replica_can_do_without) __wrap_vxc_replica_can_do_without;
+__typeof__(vxc_fsm_work) __real_vxc_fsm_work, __wrap_vxc_fsm_work;
+
+uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
+                                    struct vxc_replica_member *members)
+{
+    uint32_t count = __real_vxc_replica_members(replica, members);
+
+    if (remote_world != NULL && remote_world->match_index != 0) {
+        members[count++] =
+            (struct vxc_replica_member){.id = FIRST_PEER, .match_index = remote_world->match_index};
+    }
+    return count;
+}
+
+bool __wrap_vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
+{
+    (void)replica;
+    (void)id;
+    return remote_world != NULL && remote_world->is_redundant;
+}
+
+uint64_t __wrap_vxc_fsm_work(const struct vxc_fsm *fsm)
+{
+    return __real_vxc_fsm_work(fsm) + (remote_world != NULL ? remote_world->work : 0);
+}
+
+/* The number of bytes that the first peer receives in one turn, `ms` after the previous one. */
+static uint64_t received_after(struct world *w, uint64_t ms)
+{
+    const uint64_t before = w->sent_bytes;
+
+    w->ahead_ms += ms;
+    w->work += w->has_clients ? ms : 0;
+    turn(w);
+    return w->sent_bytes - before;
+}
+
+/* The transfer has begun, and its first piece is sent. */
+static void begin_under_load(struct world *w)
+{
+    w->full = true;
+    fetch(w, 0, 1);
+    turn_until(w, 0, VXC_FETCH_FETCHING);
+    w->full = false;
+    assert_int_equal(received_after(w, VXC_PACE_LOOK_MS), VXC_PEER_IMAGE_READ_SIZE);
+}
+
+static void make_busy_world(struct world *w)
+{
+    char value[8192] = {0};
+    char name[20];
+    uint64_t random = 1;
+
+    make_world(w);
+    attach(w);
+    remote_world = w;
+    w->is_redundant = w->has_clients = true;
+    for (int i = 0; i < 600; i++) { /* 5 MB that do not compress */
+        for (size_t k = 0; k < sizeof value - 1; k++) {
+            random = random * 6364136223846793005u + 1;
+            value[k] = (char)('0' + (random >> 58));
+        }
+        (void)snprintf(name, sizeof name, "key-%d", i);
+        put(&w->end, name, value);
+    }
+    test_clock_pause();
+    begin_under_load(w);
+    assert_int_equal(received_after(w, VXC_PACE_SEND_MS - 1), 0);
+}
+
+static void a_transfer_is_paced_while_clients_are_active(void **state)
+{
+    struct world w;
+
+    (void)state;
+    make_busy_world(&w);
+    assert_int_equal(received_after(&w, 1), VXC_PACE_SEND_MS * VXC_PACE_SEND_BYTES_PER_MS);
+    assert_int_equal(received_after(&w, 10), 10 * VXC_PACE_SEND_BYTES_PER_MS);
+    w.has_clients = false;
+    (void)received_after(&w, VXC_PACE_LOOK_MS);
+    assert_int_equal(received_after(&w, 0), VXC_PEER_IMAGE_READ_SIZE);
+    w.has_clients = true;
+    (void)received_after(&w, VXC_PACE_LOOK_MS);
+    assert_int_equal(received_after(&w, 0), 0);
+    while (vxc_fetch_state(w.fetch[0]) == VXC_FETCH_FETCHING) {
+        assert_in_range(received_after(&w, 3), 1, 3 * VXC_PACE_SEND_BYTES_PER_MS);
+    }
+    turn_until(&w, 0, VXC_FETCH_READY);
+    check_state(&w, 0, 1);
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
+static void an_urgent_transfer_is_not_paced(void **state)
+{
+    enum { NO_REDUNDANCY, REMOTE, LOW_ON_SPACE, LONG_LOG, SECOND_ATTEMPT, REASONS };
+
+    (void)state;
+    for (int reason = 0; reason < REASONS; reason++) {
+        struct world w;
+
+        make_busy_world(&w);
+        w.is_redundant = reason != NO_REDUNDANCY;
+        w.remote = reason == REMOTE;
+        w.low_on_space = reason == LOW_ON_SPACE;
+        bytes_after = reason == LONG_LOG ? VXC_LOG_HELD_BYTES_MAX / 4 + 1 : 0;
+        if (reason == SECOND_ATTEMPT) {
+            bytes_after = VXC_LOG_HELD_BYTES_MAX + 1;
+            turn(&w);
+            bytes_after = 0;
+            begin_under_load(&w);
+        }
+        assert_int_equal(received_after(&w, 0), VXC_PEER_IMAGE_READ_SIZE);
+        bytes_after = 0;
+        remote_world = NULL;
+        unmake_world(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -571,6 +700,8 @@ int main(void)
         cmocka_unit_test(senseless_questions_are_harmless),
         cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
         cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),
+        cmocka_unit_test(a_transfer_is_paced_while_clients_are_active),
+        cmocka_unit_test(an_urgent_transfer_is_not_paced),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
