@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/planted.h"
 #include "cluster/pace.h"
 #include "consensus/remote.h"
 
@@ -14,6 +15,7 @@ enum {
     OFFER_MS = 1000, /* a peer that does not answer an offer is made another one */
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
     QUESTIONS_MAX = 2 * VXC_PEER_IMAGE_INFLIGHT, /* asked again before the first was answered */
+    REPLAY_BYTES_MAX = 16 * 1024 * 1024, /* that a peer receives before a compaction overtakes it */
 };
 
 #define TEXT_LOW_ON_SPACE "the primary is low on disk space"
@@ -25,11 +27,12 @@ struct question {
 
 /* A peer that an image is made or kept for. */
 struct consumer {
-    uint64_t peer;  /* 0 = this place is free */
-    bool behind;    /* the replica said so: it is done with when it has caught up */
-    bool wanted;    /* the image is still to be offered to it through the engine */
-    bool asked;     /* it wants to be told the image's name */
-    uint64_t index; /* it wants one that ends there or later */
+    uint64_t peer;        /* 0 = this place is free */
+    bool behind;          /* the replica said so: it is done with when it has caught up */
+    bool wanted;          /* the image is still to be offered to it through the engine */
+    bool asked;           /* it wants to be told the image's name */
+    uint64_t index;       /* it wants one that ends there or later */
+    uint64_t match_index; /* when it was last checked */
     uint64_t heard_ms;
     uint64_t offered_ms;
     uint64_t sent_ms; /* the last piece */
@@ -157,18 +160,18 @@ static bool has_only_remote(const struct vxc_supply *s)
     return has_consumers(s);
 }
 
-/* As the primary knows it: it has what the image holds. */
-static bool has_caught_up(const struct vxc_supply *s, uint64_t peer)
+/* 0 unless this node is the primary. */
+static uint64_t match_index(const struct vxc_supply *s, uint64_t peer)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count = vxc_replica_members(s->replica, members);
 
     for (uint32_t i = 0; i < count; i++) {
         if (members[i].id == peer) {
-            return members[i].match_index >= s->info.applied_index;
+            return members[i].match_index;
         }
     }
-    return false;
+    return 0;
 }
 
 static void tell_code(struct vxc_supply *s, uint64_t peer, uint64_t image, uint64_t offset,
@@ -396,13 +399,38 @@ static void judge_image(struct vxc_supply *s)
     }
 }
 
+/* Returns whether the peer no longer needs the held log. Installing the image is not enough: the
+ * log could be compacted up to the last or the next commit of the state, and the peer would need
+ * another image. For a remote standby, log retention prevents that. */
+static bool track_replay(struct vxc_supply *s, struct consumer *c)
+{
+    const uint64_t match = match_index(s, c->peer);
+    const bool has_advanced = match != c->match_index;
+
+    c->match_index = match;
+    if (match < s->info.applied_index) {
+        return false;
+    }
+    if (has_advanced) {
+        c->heard_ms = now_ms(s);
+        c->wanted = false;
+    } else if (c->wanted) {
+        c->index = s->info.applied_index + 1; /* it has this one */
+    }
+    if (is_remote(s, c) || VXC_PLANTED(log_released_at_install)) {
+        return true;
+    }
+    return match >= vxc_store_meta(s->store)->applied_index &&
+           vxc_log_bytes_after(s->log, match) <= REPLAY_BYTES_MAX;
+}
+
 /* The log behind it is bounded, be it of use or not. */
 static void judge(struct vxc_supply *s)
 {
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
         struct consumer *c = &s->consumers[i];
 
-        if (c->peer != 0 && s->ready && c->behind && has_caught_up(s, c->peer)) {
+        if (c->peer != 0 && s->ready && c->behind && track_replay(s, c)) {
             s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
             s->has_failed = false;
             *c = (struct consumer){0};

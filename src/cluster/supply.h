@@ -17,10 +17,10 @@
  * While clients are active, the primary paces both the making and the sending (pace.h), unless the
  * cluster lacks redundancy or the transfer is at risk.
  *
- * The image is given up, and its log let go, when no peer has asked for it for VXC_SNAPSHOT_IDLE_MS
- * and none still has to reach its end. It is also given up when the log after it has grown over
- * VXC_LOG_HELD_BYTES_MAX or the retention limit, whichever is larger. Then a peer that still
- * fetches it gets VXC_ENOTFOUND, and another image is made when the replica wants it.
+ * The image is given up, and its log let go, when each peer has either replayed nearly all of that
+ * log, or made no progress for VXC_SNAPSHOT_IDLE_MS. It is also given up when the log after it has
+ * grown over VXC_LOG_HELD_BYTES_MAX or the retention limit, whichever is larger. Then a peer that
+ * still fetches it gets VXC_ENOTFOUND, and another image is made when the replica wants it.
  *
  * An image that only remote standbys need must not burden the primary. It is abandoned when the
  * primary is low on disk space, or when the log after it exceeds the retention limit, if there is

@@ -594,6 +594,65 @@ uint64_t __wrap_vxc_fsm_work(const struct vxc_fsm *fsm)
     return __real_vxc_fsm_work(fsm) + (remote_world != NULL ? remote_world->work : 0);
 }
 
+/* The first peer has installed an image, and the node has committed later entries. Returns the
+ * index of the image. */
+static uint64_t install_behind(struct world *w)
+{
+    make_world(w);
+    attach(w);
+    remote_world = w;
+    put_much(w, 20);
+    vxc_supply_on_wanted(w->supply, FIRST_PEER);
+    fetch(w, 0, 1);
+    turn_until(w, 0, VXC_FETCH_READY);
+    put_much(w, 20);
+    vxc_replica_settle(w->place.node->replica);
+    w->match_index = vxc_supply_index(w->supply);
+    turn(w);
+    return w->match_index;
+}
+
+static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
+{
+    struct world w;
+    const uint64_t index = install_behind(&w);
+
+    (void)state;
+    for (int i = 0; i < 3; i++) { /* for as long as it makes progress */
+        w.ahead_ms += VXC_SNAPSHOT_IDLE_MS / 2;
+        w.match_index++;
+        turn(&w);
+        assert_int_equal(vxc_supply_index(w.supply), index);
+    }
+    w.match_index = applied(&w);
+    bytes_after = VXC_SYNC_LOG_BYTES; /* the next commit would let these be compacted */
+    turn(&w);
+    bytes_after = 0;
+    assert_int_equal(vxc_supply_index(w.supply), index);
+    turn(&w);
+    assert_int_equal(vxc_supply_index(w.supply), 0);
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
+static void a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up(void **state)
+{
+    struct world w;
+    const uint64_t index = install_behind(&w);
+
+    (void)state;
+    vxc_supply_on_wanted(w.supply, FIRST_PEER);
+    for (const time_t start_s = test_now_s(); vxc_supply_index(w.supply) <= index;
+         test_check_hang(start_s)) {
+        turn(&w);
+    }
+    w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
+    turn(&w);
+    assert_int_equal(vxc_supply_index(w.supply), 0);
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
 /* The number of bytes that the first peer receives in one turn, `ms` after the previous one. */
 static uint64_t received_after(struct world *w, uint64_t ms)
 {
@@ -700,6 +759,8 @@ int main(void)
         cmocka_unit_test(senseless_questions_are_harmless),
         cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
         cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),
+        cmocka_unit_test(the_log_is_held_until_the_peer_has_replayed_it),
+        cmocka_unit_test(a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up),
         cmocka_unit_test(a_transfer_is_paced_while_clients_are_active),
         cmocka_unit_test(an_urgent_transfer_is_not_paced),
     };
