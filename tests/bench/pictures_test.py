@@ -43,7 +43,8 @@ class BarChart(unittest.TestCase):
 def _raw_results() -> dict[str, dict]:
     """Made-up results in the shape that each published section's measure() returns, with all peers."""
     run: dict = dict.fromkeys(["ops_per_second", "operations", "rate", "p50_us", "p99_us", "cpu_s", "seconds",
-                               "value_size", "anonymous_bytes"], 2.0) | {"per_second": [2]}
+                               "value_size", "anonymous_bytes", "floor_p50_us", "floor_p99_us"], 2.0)
+    run["per_second"] = [2]
     pair = dict.fromkeys(["ours", "plaintext", "valkey"], [run])
     steady = {"lag": dict.fromkeys(sections.sites.LAGS, [2]), "paced": run, "unthrottled": run}
     jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
@@ -66,7 +67,8 @@ def _raw_results() -> dict[str, dict]:
                              for op in ("put", "get") for connections, pipeline in sections.cluster.LOADS]},
         "failover": {"gaps_ms": [1.0], "writes": 1, "failed": 0},
         "crowd": {"clear": [{"waits_s": [1.0]}], "tls": [{"waits_s": [1.0]}]},
-        "catch_up": {"before": [run], "during": [run], "state_bytes": 1, "seconds": 1.0},
+        "catch_up": {**dict.fromkeys(sections.catch_up.PHASES, [run]), "state_bytes": 1, "seconds": 1.0,
+                     "replacing_seconds": 1.0},
         "sites": {"local": [steady], "remote": [steady], "switchover": [defaultdict(lambda: 2.0)],
                   **dict.fromkeys(sections.sites.OUTAGE_SECONDS, [{"command_s": 1.0, "write_s": 2.0}])},
         "vertx": {"core": "vertx-core-1.0.jar", "near_cache": [run],

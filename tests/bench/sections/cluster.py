@@ -90,10 +90,16 @@ def _single_puts(raw: dict) -> dict[str, list[turns.Run]]:
     return {"new log": raw["new_log"], "steady state": raw["rows"][0]["runs"][VxcdCluster.NAME]}
 
 
+def _floor_ratio(runs: list[turns.Run], percentile: str) -> float:
+    return figures.median([run[percentile] / run["floor_" + percentile] for run in runs])
+
+
 def targets(raw):
     found = [figures.at_most("three nodes, %s: p99 of one put at a time, relative to its p50" % name,
                              turns.median(runs, "p99_us") / turns.median(runs, "p50_us"), 2.5, "times")
              for name, runs in _single_puts(raw).items()]
+    found.append(figures.at_most("three nodes, steady state: p99 of one put at a time, relative to the floor's p99",
+                                 _floor_ratio(_single_puts(raw)["steady state"], "p99_us"), 1.5, "times"))
     puts = [row for row in raw["rows"] if row["op"] == "put" and _peers(row)]
     if not puts:
         return found
@@ -135,8 +141,9 @@ def render(raw):
                                       "p99 µs", "CPU µs per request, all nodes", "our CPU relative to it"],
                                      cells))
     columns = {"p50 µs": "p50_us", "floor p50 µs": "floor_p50_us", "p99 µs": "p99_us", "floor p99 µs": "floor_p99_us"}
-    parts.append(figures.table(["one put at a time", *columns],
-                               [[name, *(figures.spread([run[key] for run in runs]) for key in columns.values())]
+    parts.append(figures.table(["one put at a time", *columns, "p99 relative to the floor"],
+                               [[name, *(figures.spread([run[key] for run in runs]) for key in columns.values()),
+                                 figures.digits(_floor_ratio(runs, "p99_us"))]
                                 for name, runs in _single_puts(raw).items()]))
     return "\n\n".join(parts)
 
@@ -148,4 +155,7 @@ def summary(raw: dict) -> figures.Summary:
                                                           "p99_us": _median(row, name, "p99_us")}
         for row in raw["rows"] for name in row["runs"]}
     rows["new log"] = {key: turns.median(raw["new_log"], key) for key in ("p50_us", "p99_us")}
+    for name, runs in zip(("new log", "put 1 " + VxcdCluster.NAME), _single_puts(raw).values(), strict=True):
+        rows[name] |= {"floor_p99_us": turns.median(runs, "floor_p99_us"),
+                       "floor_p50_ratio": _floor_ratio(runs, "p50_us"), "floor_p99_ratio": _floor_ratio(runs, "p99_us")}
     return rows | {"versions": {name: text.split(",")[0] for name, text in raw["versions"].items()}}
