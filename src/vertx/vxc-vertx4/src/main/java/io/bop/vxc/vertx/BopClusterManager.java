@@ -122,7 +122,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);
-            closed.complete();
+            drain(joining).whenComplete((done, failure) -> closed.complete());
         });
         // Last, because a join that fails immediately closes Vert.x, which may then reject a hook.
         answer(promise, () -> join(joining, new VertxHost(joining, selector)));

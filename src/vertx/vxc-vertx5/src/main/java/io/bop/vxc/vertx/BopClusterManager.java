@@ -120,7 +120,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);
-            closed.succeed();
+            drain(joining).whenComplete((done, failure) -> closed.succeed());
         });
         // Last, because a join that fails immediately closes Vert.x, which may then reject a hook.
         answer(promise, () -> join(joining, new VertxHost(joining, registrationListener)));

@@ -99,6 +99,7 @@ final class Schema {
             .key("clientName", TEXT)
             .key("sessionTimeoutMs", whole(SESSION_TIMEOUT_MS_MIN, TIMEOUT_MS_MAX))
             .key("closeGraceMs", whole(0, TIMEOUT_MS_MAX))
+            .key("drainMs", whole(0, TIMEOUT_MS_MAX))
             .key("timeoutMs", whole(1, TIMEOUT_MS_MAX))
             .key("joinTimeoutMs", whole(1, TIMEOUT_MS_MAX))
             .key("onExpired", new Rule(value -> expect("rejoin".equals(value) || "close".equals(value),

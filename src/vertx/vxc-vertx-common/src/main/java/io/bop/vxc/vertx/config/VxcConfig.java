@@ -78,6 +78,8 @@ import javax.net.ssl.SSLContext;
  *     removes it; 100 to 3600000</td></tr>
  * <tr><td>{@code closeGraceMs}</td><td>500</td><td>the shorter timeout after this node's connection closes, for example
  *     because it was killed; 0 means the session timeout</td></tr>
+ * <tr><td>{@code drainMs}</td><td>0</td><td>how long this node's consumers keep running when Vert.x closes, after other
+ *     nodes have been told to stop sending to them; 0 disables draining</td></tr>
  * <tr><td>{@code timeoutMs}</td><td>5000</td><td>the timeout of a call</td></tr>
  * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster, including the start of an
  *     embedded server; with one, the default is 50000</td></tr>
@@ -293,6 +295,11 @@ public final class VxcConfig {
 
     public long closeGraceMs() {
         return json.getLong("closeGraceMs");
+    }
+
+    /** Returns how long the event bus is drained before Vert.x undeploys its verticles; 0 means not at all. */
+    public long drainMs() {
+        return json.getLong("drainMs");
     }
 
     public long timeoutMs() {

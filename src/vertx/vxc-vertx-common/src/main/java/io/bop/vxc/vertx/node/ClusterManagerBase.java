@@ -86,6 +86,11 @@ public abstract class ClusterManagerBase {
         }
     }
 
+    /** Called after {@link #closing}. The stage completes when Vert.x may undeploy its verticles. */
+    protected synchronized CompletionStage<Void> drain(Vertx vertx) {
+        return vertx == owner ? farewell.drain() : CompletableFuture.completedFuture(null);
+    }
+
     /** Leaves the cluster. Always completes, and is idempotent. */
     protected CompletionStage<Void> leave() {
         return leave(null);

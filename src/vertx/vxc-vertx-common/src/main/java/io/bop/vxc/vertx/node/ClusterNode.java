@@ -572,6 +572,11 @@ public final class ClusterNode {
                 : CompletableFuture.completedFuture(null);
     }
 
+    /** Makes other nodes stop sending to this node's current consumers, and returns whether it has any. */
+    CompletionStage<Boolean> withdrawRegistrations() {
+        return call(registrations::withdrawOwn);
+    }
+
     /**
      * Returns the registrations of an address. It fails with a ReplyException, the only type of failure that the event
      * bus passes on to the sender of a request.

@@ -45,9 +45,36 @@ final class Farewell {
         }
         Threads.run("close", () -> {
             while (!leaving && isAnswered(answers.ask())) {
-                pause();
+                pause(PAUSE_MS);
             }
         });
+    }
+
+    /**
+     * Vert.x removes a consumer before it reports that to the manager, and discards what other nodes send until they
+     * have learned of it. With {@code drainMs}, they learn first. Vert.x continues to close on the thread that
+     * completes the stage, so that is not a shared one.
+     */
+    CompletionStage<Void> drain() {
+        return node.config().drainMs() == 0 || !node.isActive() ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.runAsync(this::withdrawAndWait, task -> Threads.run("drain", task));
+    }
+
+    private void withdrawAndWait() {
+        try {
+            Boolean hasConsumers = unlessAway(node.withdrawRegistrations()).toCompletableFuture().join();
+            if (hasConsumers == null) {
+                warnUndrained("the cluster does not respond");
+            } else if (hasConsumers) {
+                pause(node.config().drainMs());
+            }
+        } catch (CompletionException e) {
+            warnUndrained(e.getCause().getMessage());
+        }
+    }
+
+    private void warnUndrained(String reason) {
+        node.log().warn("closing without draining the event bus, so messages to this node may be lost: " + reason);
     }
 
     /** Gives the place back. When nobody takes it, that goes on behind the end of the returned stage. */
@@ -75,9 +102,9 @@ final class Farewell {
         }
     }
 
-    private static void pause() {
+    private static void pause(long ms) {
         try {
-            Thread.sleep(PAUSE_MS);
+            Thread.sleep(ms);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the next question ends at once
         }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -55,6 +56,7 @@ final class OwnRegistrations {
     private final Deque<Write> queue = new ArrayDeque<>();
     private final Map<Key, Integer> unanswered = new HashMap<>(); // writes that are queued or in flight
     private final Set<Key> uncertain = new LinkedHashSet<>(); // the server may disagree
+    private final Set<Key> withdrawn = new HashSet<>(); // they exist here, but must not on the server
     private int inFlight;
     private boolean lingering;
     private boolean retrying;
@@ -87,15 +89,29 @@ final class OwnRegistrations {
 
     /** Adds all registrations in a new session. Fails only if the cluster is unavailable. */
     CompletionStage<Void> writeAll() {
-        List<Key> all = new ArrayList<>();
-        byAddress.forEach((address, infos) -> infos.stream().filter(info -> !info.localOnly())
-                .forEach(info -> all.add(new Key(address, info))));
-        return Stages.forEach(all, IN_FLIGHT_MAX, key -> {
+        return Stages.forEach(clusterWide(), IN_FLIGHT_MAX, key -> {
             CompletableFuture<Void> written = new CompletableFuture<>();
             Stages.whenDone(write(key), (done, failure) ->
                     Stages.complete(written, null, Stages.isUnavailable(failure) ? failure : null));
             return written;
         });
+    }
+
+    /**
+     * Removes the current registrations from the server for good, and returns whether there were any. Their consumers
+     * still receive the messages of this node. Later registrations are added as usual.
+     */
+    CompletionStage<Boolean> withdrawAll() {
+        List<Key> all = clusterWide();
+        withdrawn.addAll(all);
+        return Stages.forEach(all, IN_FLIGHT_MAX, this::write).thenApply(done -> !all.isEmpty());
+    }
+
+    private List<Key> clusterWide() {
+        List<Key> all = new ArrayList<>();
+        byAddress.forEach((address, infos) -> infos.stream().filter(info -> !info.localOnly())
+                .forEach(info -> all.add(new Key(address, info))));
+        return all;
     }
 
     private CompletionStage<Void> write(Key key) {
@@ -125,7 +141,7 @@ final class OwnRegistrations {
     }
 
     private boolean isWanted(Key key) {
-        return at(key.address).contains(key.info);
+        return at(key.address).contains(key.info) && !withdrawn.contains(key);
     }
 
     private CompletionStage<Void> send(Key key, boolean adding) {

@@ -128,6 +128,11 @@ final class Registrations {
         }
     }
 
+    /** See {@link OwnRegistrations#withdrawAll}. */
+    CompletionStage<Boolean> withdrawOwn() {
+        return dispatcher.call(own::withdrawAll);
+    }
+
     // ---- sessions ----
 
     /** A custom node selector may want every address, even those it never looked up. A random one reveals that. */

@@ -76,6 +76,7 @@ class VxcConfigTest {
         assertEquals("vertx", config.clientName());
         assertEquals(10_000, config.sessionTimeoutMs());
         assertEquals(500, config.closeGraceMs());
+        assertEquals(0, config.drainMs());
         assertEquals(5000, config.timeoutMs());
         assertEquals(20_000, config.joinTimeoutMs());
         assertEquals(VxcConfig.OnExpired.REJOIN, config.onExpired());
@@ -316,7 +317,7 @@ class VxcConfigTest {
         "binary                     | it belongs in the object \"server\"",
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
-                + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
+                + "clientName, sessionTimeoutMs, closeGraceMs, drainMs, timeoutMs, joinTimeoutMs, onExpired, "
                 + "nodeLeftWhenSuspended, ephemeral, clusterHost, clusterPublicHost, serialization, server, nearCache, "
                 + "defaultTtlMs"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
@@ -357,6 +358,7 @@ class VxcConfigTest {
         "sessionTimeoutMs  | 99                  | expected an integer from 100 to 3600000, not 99",
         "sessionTimeoutMs  | 3600001             | expected an integer from 100 to 3600000, not 3600001",
         "closeGraceMs      | -1                  | expected an integer from 0 to 3600000, not -1",
+        "drainMs           | -1                  | expected an integer from 0 to 3600000, not -1",
         "sessionTimeoutMs  | 1e3                 | expected an integer from 100 to 3600000, not 1000.0",
         "sessionTimeoutMs  | \"1000\"            | expected an integer from 100 to 3600000, not \"1000\"",
         "timeoutMs         | 0                   | expected an integer from 1 to 3600000, not 0",

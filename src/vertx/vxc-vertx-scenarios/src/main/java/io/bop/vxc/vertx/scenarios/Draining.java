@@ -1,0 +1,138 @@
+package io.bop.vxc.vertx.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
+import io.bop.vxc.wire.Kind;
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The setting {@code drainMs}: other nodes stop sending to a closing node while its consumers still run. */
+public abstract class Draining extends Scenario {
+    private static final String ADDRESS = "work";
+    private static final String UNDRAINED = "closing without draining";
+    private static final long DRAIN_MS = 300;
+
+    private final CompletableFuture<Long> stoppingNs = new CompletableFuture<>();
+    private final CompletableFuture<Void> mayStop = new CompletableFuture<>();
+    private Vxcd server;
+    private Relay relay;
+    private VxcClient operator;
+    private Said said;
+
+    @BeforeEach
+    void begin() {
+        said = closing(new Said());
+        server = hidden();
+        relay = closing(new Relay(server));
+        operator = client(server.endpoint());
+    }
+
+    private JsonObject draining(long drainMs) {
+        return config("127.0.0.1:" + server.port).put("drainMs", drainMs);
+    }
+
+    /** Its verticle has a consumer, which Vert.x keeps until the test lets the verticle stop. */
+    private Node serving(JsonObject config) {
+        Node node = join(config);
+        closing(() -> mayStop.complete(null));
+        of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                node.consuming(ADDRESS).onSuccess(done -> started.complete()).onFailure(started::fail);
+            }
+
+            @Override
+            public void stop(Promise<Void> stopped) {
+                stoppingNs.complete(System.nanoTime());
+                mayStop.thenRun(stopped::complete);
+            }
+        }, new DeploymentOptions()));
+        return node;
+    }
+
+    private List<String> addresses() {
+        return Wait.of(operator.registrations().addresses());
+    }
+
+    private Future<Void> closeUntilWithdrawn(Node node) {
+        Future<Void> closed = node.vertx.close();
+        Wait.until("the registration is withdrawn", () -> addresses().isEmpty());
+        return closed;
+    }
+
+    private void finish(Future<Void> closed) {
+        mayStop.complete(null);
+        of(closed);
+    }
+
+    @Test
+    void consumersAreWithdrawnAndKeepRunning() {
+        Node node = serving(draining(DRAIN_MS));
+        long beganNs = System.nanoTime();
+        Future<Void> closed = closeUntilWithdrawn(node);
+        long drainedMs = (Wait.of(stoppingNs) - beganNs) / 1_000_000;
+        assertTrue(drainedMs >= DRAIN_MS || said.count(UNDRAINED) > 0, () -> drainedMs + " ms");
+        assertEquals(node.id(), node.ask(ADDRESS));
+        finish(closed);
+    }
+
+    @Test
+    void byDefaultConsumersAreReachableUntilTheirVerticleHasStopped() {
+        Node other = join(config(server));
+        Node node = serving(config(server));
+        Future<Void> closed = node.vertx.close();
+        Wait.of(stoppingNs);
+        assertEquals(node.id(), other.ask(ADDRESS));
+        finish(closed);
+    }
+
+    @Test
+    void aNewSessionRestoresOnlyTheConsumersThatWereAddedSince() {
+        Node node = serving(draining(1));
+        Future<Void> closed = closeUntilWithdrawn(node);
+        node.consuming("late");
+        Wait.until("it is registered", () -> !addresses().isEmpty());
+        Wait.of(operator.cluster().expireSession(node.session(operator).session()));
+        Wait.until("the node has rejoined", () -> said.count(node.id(), "has rejoined") > 0);
+        assertEquals(Collections.singletonList("late"), addresses());
+        finish(closed);
+    }
+
+    @Test
+    void aNodeWithoutConsumersDoesNotWait() {
+        Node node = join(draining(Wait.NEVER_MS));
+        of(node.registered(node.vertx.eventBus().localConsumer(ADDRESS, message -> { })));
+        node.close();
+    }
+
+    @Test
+    void aRejectedWithdrawalIsReportedAndDoesNotDelayClosing() {
+        Node node = serving(draining(Wait.NEVER_MS));
+        relay.refusal = request -> request.kind == Kind.REGISTRATION_REMOVE ? VxcError.ENOSPC : null;
+        finish(node.vertx.close());
+        assertEquals(1, said.count(UNDRAINED), said::toString);
+        assertFalse(node.manager.isActive());
+    }
+
+    @Test
+    void anOutageIsReportedAndDoesNotDelayClosing() {
+        Node node = serving(draining(Wait.NEVER_MS));
+        server.kill();
+        finish(node.vertx.close());
+        assertEquals(1, said.count(UNDRAINED, "does not respond"), said::toString);
+    }
+}
