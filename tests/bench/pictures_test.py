@@ -49,6 +49,8 @@ def _raw_results() -> dict[str, dict]:
     steady = {"lag": dict.fromkeys(sections.sites.LAGS, [2]), "paced": run, "unthrottled": run}
     jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
     manager: dict = {kind: [defaultdict(lambda: 2.0)] for kind in ["formed", "killed", *vertx.LOADS]}
+    outcomes = {"total": 2, "failures": {"lost": 1}, "p99_ms": 1.0, "max_ms": 1.0}
+    restart: dict = {"restarts": 3, "seconds": 1.0, **dict.fromkeys(["send", "request", "publish", "web"], outcomes)}
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
                     "kernel": "", "filesystem": "", "valkey": ""},
@@ -73,6 +75,9 @@ def _raw_results() -> dict[str, dict]:
                   **dict.fromkeys(sections.sites.OUTAGE_SECONDS, [{"command_s": 1.0, "write_s": 2.0}])},
         "vertx": {"core": "vertx-core-1.0.jar", "near_cache": [run],
                   "managers": dict.fromkeys(page.MANAGERS, manager | {"jar_bytes": jars})},
+        "traffic": {"steady": dict.fromkeys(page.TRAFFIC, defaultdict(lambda: [run | {"failed": 0}])),
+                    "restarts": dict.fromkeys(page.RESTARTED, [restart]),
+                    "costs": dict.fromkeys(sections.traffic.COSTS, [defaultdict(lambda: 2.0)])},
         "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "failures": {}}])},
         "portable": {"jar_mb": 1.0, "cpu_ratios": dict.fromkeys(sections.portable.OPERATIONS, [1.0]),
                      "starts": dict.fromkeys(sections.portable.STARTS, [{"cpu_s": 1, "ready_s": 1, "idle_mb": 1}]),

@@ -18,7 +18,7 @@ def check(ctx: Any, names: list[str]) -> None:
         ctx.program(name)
     if "sites" in names and os.geteuid() != 0:
         raise BenchError("the section sites needs network namespaces: run it as root")
-    if {"vertx", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
+    if {"vertx", "traffic", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
     if "static" in names:
         static.directory(ctx)

@@ -24,6 +24,7 @@ BENCH = "vxc-bench"
 MAIN = "io.bop.vxc.bench.BenchNode"
 # The same for all. What else a manager wants is at its class.
 JVM_OPTIONS = ["-Xmx512m", "-Djava.net.preferIPv4Stack=true"]
+VALUE_SIZE = 256  # bytes of a map's value, a message or the data of a web session
 ANSWER_SECONDS = 120
 LOG_SIZE = 2_000  # of the end of a log that a mistake tells
 
@@ -101,11 +102,19 @@ class Node:
         self.send(command, **arguments)
         return self.answer()
 
-    def start(self):
-        self.send("start", host=HOST, nodes=NODES)
+    def start(self, event_loops: int | None = None) -> None:
+        self.send("start", host=HOST, nodes=NODES, eventLoops=event_loops)
 
     def started(self):
         self.id = self.answer()["node"]
+
+    def serve(self) -> None:
+        """Deploys the event bus consumers and the web application."""
+        self.port = self.ask("serve", host=HOST, valueSize=VALUE_SIZE)["port"]
+
+    def exit(self) -> None:
+        self.process.stdin.close()
+        self.process.wait(ANSWER_SECONDS)
 
     def kill(self):
         self.process.kill()
@@ -120,16 +129,18 @@ class Manager:
     vxc-bench/managers) and DURABLE: what is acknowledged is on disks."""
 
     NAME: str
+    PACKAGE: str  # of its class ClusterHealthCheck, if it has one
 
-    def __init__(self, ctx):
-        self.ctx, self.nodes = ctx, []
+    def __init__(self, ctx, event_loops=None):
+        """`event_loops` is the number in each JVM; None is the default of Vert.x."""
+        self.ctx, self.nodes, self.event_loops = ctx, [], event_loops
         started = time.perf_counter()
         self.begin_servers()
         self.servers_s = time.perf_counter() - started
         started = time.perf_counter()
         self.nodes = [Node(ctx, self, number) for number in range(NODES)]
         for node in self.nodes:
-            node.start()
+            node.start(event_loops)
         for node in self.nodes:
             node.started()
         self.nodes_s = time.perf_counter() - started
@@ -158,10 +169,14 @@ class Manager:
     def ask_all(self, command, **arguments):
         return self.ask_some(NODES, command, **arguments)
 
+    def await_ready(self) -> None:
+        """Waits until the manager's health check has passed on every node."""
+        self.ask_all("ready", check=self.PACKAGE + ".ClusterHealthCheck")
+
     def begin_again(self, number):
-        """A node in place of one that was killed."""
+        """Replaces a node that has exited."""
         self.nodes[number] = Node(self.ctx, self, number)
-        self.nodes[number].start()
+        self.nodes[number].start(self.event_loops)
         self.nodes[number].started()
         self.ask_all("members", count=NODES)
 
@@ -175,6 +190,7 @@ class Ours(Manager):
     """Three vxcd as they come."""
 
     NAME, MODULE, DURABLE = "ours", "ours", True
+    PACKAGE = "io.bop.vxc.vertx"
 
     def begin_servers(self):
         self.cluster = VxcdCluster(self.ctx)
@@ -217,6 +233,15 @@ class OursNearCache(Ours):
         return [*super().jvm_options(number), "-Dvxc.nearCache=" + self.CONFIG]
 
 
+class OursDraining(Ours):
+    """Three vxcd, and the setting that the manual recommends for rolling upgrades."""
+
+    NAME = "ours, drainMs"
+
+    def jvm_options(self, number: int) -> list[str]:
+        return [*super().jvm_options(number), "-Dvxc.drainMs=500"]
+
+
 def _parsed(module, jar_prefix, path):
     """An XML file of a jar of the manager."""
     jar = next(jar for jar in class_path("%s/managers/%s" % (BENCH, module))
@@ -241,6 +266,7 @@ class Hazelcast(Manager):
     this Java."""
 
     NAME, MODULE, DURABLE = "vertx-hazelcast", "hazelcast", False
+    PACKAGE = "io.vertx.spi.cluster.hazelcast"
     OPENS = ["--add-modules", "java.se", "--add-exports", "java.base/jdk.internal.ref=ALL-UNNAMED",
              "--add-opens", "java.base/java.lang=ALL-UNNAMED", "--add-opens", "java.base/sun.nio.ch=ALL-UNNAMED",
              "--add-opens", "java.management/sun.management=ALL-UNNAMED",
@@ -274,6 +300,7 @@ class Infinispan(Manager):
     """Its default-infinispan.xml, and the stack of JGroups that this names with <TCPPING> in place of <MPING>."""
 
     NAME, MODULE, DURABLE = "vertx-infinispan", "infinispan", False
+    PACKAGE = "io.vertx.ext.cluster.infinispan"
     STACK = "default-configs/default-jgroups-tcp.xml"
 
     def begin_servers(self):

@@ -24,6 +24,16 @@
       <artifactId>vertx-core</artifactId>
       <version>${vertx4.bench.version}</version>
     </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+      <version>${vertx4.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-health-check</artifactId>
+      <version>${vertx4.health.version}</version>
+    </dependency>
   </dependencies>
 
   <build>

@@ -10,14 +10,14 @@ A section that appears in docs/reference/performance.md also has
     PEERS             the peers that the summary needs, if any
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, profile,
-               cluster, slow_backup, failover, crowd, capacity, catch_up, sites, vertx, watched, growth, static,
-               portable)
+               cluster, slow_backup, failover, crowd, capacity, catch_up, sites, vertx, traffic, watched, growth,
+               static, portable)
 
 BY_NODES = {
     1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, profile],
     3: [cluster, slow_backup, failover, crowd, capacity, catch_up, sites],
 }
 # These need a Maven build or the static programs, so they run only with --only or --all.
-APART = [vertx, growth, static, portable]
+APART = [vertx, traffic, growth, static, portable]
 ALL = [section for chosen in BY_NODES.values() for section in chosen] + APART
 PEERS = ["valkey", "etcd", "zookeeper", "hazelcast", "infinispan"]

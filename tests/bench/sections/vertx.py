@@ -9,11 +9,11 @@ import figures
 import floor_probe
 import jit
 import vertx_clusters
-from vertx_clusters import Hazelcast, Infinispan, Ours, OursAlone, OursNearCache, Zookeeper
+from vertx_clusters import VALUE_SIZE, Hazelcast, Infinispan, Ours, OursAlone, OursNearCache, Zookeeper
 
 NAME, TITLE = "vertx", "Vert.x cluster managers"
 PEERS = {"hazelcast": Hazelcast, "infinispan": Infinispan, "zookeeper": Zookeeper}
-KEYS, VALUE_SIZE, SECONDS = 10_000, 256, 2
+KEYS, SECONDS = 10_000, 2
 WARM_UP_SECONDS_MAX = 120  # for each load and manager
 MAP, ADDRESS = "bench", "bench.watched"
 OTHERS = 1_000  # consumers that the killed node has besides the one that is watched

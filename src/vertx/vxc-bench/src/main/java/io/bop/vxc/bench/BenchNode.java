@@ -47,7 +47,9 @@ public final class BenchNode {
     private ClusterManager manager;
     private ContextInternal context; // of the loads
     private DeathWatch watch;
+    private Traffic traffic;
     private volatile String crowdDeployment;
+    private volatile Service service;
 
     private BenchNode(PrintStream answers) {
         this.answers = answers;
@@ -85,7 +87,7 @@ public final class BenchNode {
     private Future<JsonObject> run(JsonObject command) {
         switch (command.getString("command")) {
         case "start":
-            return start(command.getString("host"), command.getInteger("nodes"));
+            return start(command.getString("host"), command.getInteger("nodes"), command.getInteger("eventLoops"));
         case "fill":
             return fill(command);
         case "load":
@@ -109,6 +111,24 @@ public final class BenchNode {
             return Future.succeededFuture(new JsonObject());
         case "killed":
             return watch.untilGone(command.getLong("at"));
+        case "serve":
+            service = new Service(command.getString("host"), command.getInteger("valueSize"));
+            return vertx.deployVerticle(service).map(deployment -> new JsonObject().put("port", service.port()));
+        case "ready":
+            return Readiness.await(vertx, command.getString("check"));
+        case "messages":
+            return messages(command);
+        case "consumed":
+            return Future.succeededFuture(new JsonObject().put("count", service.consumed()));
+        case "startTraffic":
+            traffic = new Traffic(context);
+            return traffic.start();
+        case "stopTraffic":
+            return traffic.stop();
+        case "arrivals":
+            return Future.succeededFuture(service.takeArrivals());
+        case "close":
+            return vertx.close().map(closed -> new JsonObject());
         case "members":
             return untilMembers(command.getInteger("count"));
         case "heap":
@@ -118,9 +138,14 @@ public final class BenchNode {
         }
     }
 
-    /** Done when this node sees that many members. */
-    private Future<JsonObject> start(String host, int nodes) {
+    /**
+     * Done when this node sees that many members.
+     *
+     * @param eventLoops {@code null} for the default
+     */
+    private Future<JsonObject> start(String host, int nodes, Integer eventLoops) {
         return Vertx.builder().with(new VertxOptions()
+                .setEventLoopPoolSize(eventLoops == null ? VertxOptions.DEFAULT_EVENT_LOOP_POOL_SIZE : eventLoops)
                 .setEventBusOptions(new EventBusOptions().setHost(host))).buildClustered().compose(started -> {
                     vertx = (VertxInternal) started;
                     manager = vertx.getClusterManager();
@@ -174,6 +199,14 @@ public final class BenchNode {
         default:
             throw new IllegalArgumentException("no such load: " + command.encode());
         }
+    }
+
+    private Future<JsonObject> messages(JsonObject command) {
+        Delivery delivery = Delivery.of(command.getString("op"));
+        String body = "x".repeat(command.getInteger("valueSize"));
+        int batch = command.getInteger("batch");
+        int nodes = manager.getNodes().size();
+        return run(command, worker -> delivery.confirmed(vertx.eventBus(), body, batch, nodes));
     }
 
     private static String expectValue(String value) {
