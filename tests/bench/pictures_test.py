@@ -48,7 +48,8 @@ def _raw_results() -> dict[str, dict]:
     pair = dict.fromkeys(["ours", "plaintext", "valkey"], [run])
     steady = {"lag": dict.fromkeys(sections.sites.LAGS, [2]), "paced": run, "unthrottled": run}
     jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
-    manager: dict = {kind: [defaultdict(lambda: 2.0)] for kind in ["formed", "killed", *vertx.LOADS]}
+    manager: dict = {kind: [defaultdict(lambda: 2.0)]
+                     for kind in ["formed", "loaded", "killed", vertx.C_PUT, *vertx.LOADS]}
     outcomes = {"total": 2, "failures": {"lost": 1}, "p99_ms": 1.0, "max_ms": 1.0}
     restart: dict = {"restarts": 3, "seconds": 1.0, **dict.fromkeys(["send", "request", "publish", "web"], outcomes)}
     return {
@@ -108,7 +109,7 @@ class Page(unittest.TestCase):
         self.assertEqual(set(data), set(page.SOURCES))
         for name, rows in data.items():
             self.assertEqual(rows["commit"], "abcdef0", name)
-            self.assertEqual(set(rows), set(before.get(name, rows)), name)
+            self.assertGreaterEqual(set(rows), set(before.get(name, rows)), name)
         page.write(str(self.directory), data)
         self.assertIn("\n## Two sites\n", (self.directory / page.PAGE).read_text(encoding="utf-8"))
 

@@ -4,6 +4,7 @@ A node is a JVM of its own with src/vertx/vxc-bench and one cluster manager on i
 lines of JSON. What differs from the manager's defaults is said at its class, and is nothing but where to find
 each other: multicast does not exist on loopback.
 """
+import contextlib
 import json
 import os
 import queue
@@ -13,6 +14,8 @@ import threading
 import time
 import xml.etree.ElementTree as ElementTree
 import zipfile
+from collections import Counter
+from pathlib import Path
 
 from clusters import NODES, VxcdCluster, ZookeeperCluster
 from programs import BenchError, Vxcd, free_ports, output_of, spawn, status_bytes
@@ -123,6 +126,14 @@ class Node:
     def resident_bytes(self):
         return status_bytes(self.process.pid, "VmRSS")
 
+    def wake_ups(self) -> Counter[str]:
+        """The voluntary context switches of each thread so far: one for each time that it slept and was woken."""
+        found: Counter[str] = Counter()
+        for task in Path("/proc/%d/task" % self.process.pid).iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
+                found[task.name] = int((task / "status").read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
+        return found
+
 
 class Manager:
     """A cluster manager, its servers when it has some, and three nodes. Subclasses say NAME (for tables), MODULE (below
@@ -150,6 +161,10 @@ class Manager:
 
     def server_processes(self):
         return []
+
+    def servers(self) -> Vxcd | VxcdCluster:
+        """Only our managers have these."""
+        raise NotImplementedError
 
     def end_servers(self):
         pass
@@ -198,6 +213,9 @@ class Ours(Manager):
     def server_processes(self):
         return self.cluster.processes()
 
+    def servers(self) -> VxcdCluster:
+        return self.cluster
+
     def end_servers(self):
         self.cluster.stop()
 
@@ -215,6 +233,9 @@ class OursAlone(Manager):
 
     def server_processes(self):
         return [self.server.process]
+
+    def servers(self) -> Vxcd:
+        return self.server
 
     def end_servers(self):
         self.server.remove()

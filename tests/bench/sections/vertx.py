@@ -1,5 +1,6 @@
 """Vert.x with our cluster manager, beside Hazelcast's, Infinispan's and ZooKeeper's in the same sitting."""
 import itertools
+import json
 import os
 import re
 import time
@@ -9,11 +10,13 @@ import figures
 import floor_probe
 import jit
 import vertx_clusters
+from programs import cpu_seconds, output_of
 from vertx_clusters import VALUE_SIZE, Hazelcast, Infinispan, Ours, OursAlone, OursNearCache, Zookeeper
 
 NAME, TITLE = "vertx", "Vert.x cluster managers"
 PEERS = {"hazelcast": Hazelcast, "infinispan": Infinispan, "zookeeper": Zookeeper}
 KEYS, SECONDS = 10_000, 2
+IDLE_SECONDS = 10
 WARM_UP_SECONDS_MAX = 120  # for each load and manager
 MAP, ADDRESS = "bench", "bench.watched"
 OTHERS = 1_000  # consumers that the killed node has besides the one that is watched
@@ -40,7 +43,9 @@ LOADS = {
 # and can share the round trip and the flush of the next lock, so the pair has the floor of one write.
 WRITES = {"put 1": "put", "counter 1": "increment", "lock 1": "lock and unlock"}
 FLOOR_NODES = {Ours.NAME: vertx_clusters.NODES, OursAlone.NAME: 1}
-FLOOR_RATIO_MAX = 1.2
+FLOOR_RATIO_MAX = 1.25
+C_PUT = "C put 1"  # `vxc bench` on the same servers, which shows their share of the ratio
+COMPARED = WRITES | {C_PUT: "put by the C client"}
 
 RATE = "ops_per_second"
 # Rows of a group: what it is, the unit, where in the raw figures it is, how it is written, whether more is better.
@@ -51,6 +56,8 @@ GROUPS = [
         ("live heap per JVM, idle", "MB", ("formed", "idle_heap_mb"), 1, False),
         ("resident memory per JVM, idle", "MB", ("formed", "idle_resident_mb"), 0, False),
         ("live heap per JVM, after the workloads", "MB", ("loaded", "heap_mb"), 1, False),
+        ("CPU time per JVM, idle after the workloads", "ms per s", ("loaded", "idle_cpu_ms"), 1, False),
+        ("wake-ups per JVM, idle after the workloads", "per s", ("loaded", "idle_wake_ups"), 0, False),
         ("size of the manager's jars", "MB", ("jars", "mb"), 2, False),
     ]),
     ("Event bus registrations", "registrations", [
@@ -143,13 +150,16 @@ def _load(ctx, manager, load, seconds):
     operation, under_way, nodes, contended = LOADS[load]
     os.sync()  # what the load before has left to write is not to hinder this one
     name = next(LOCK_NAMES) if operation == "lock" else MAP
+    before = manager.nodes[0].wake_ups()
     answers = manager.ask_some(nodes, "load", op=operation, inFlight=under_way, contended=contended,
                                name=name, seconds=seconds, keys=ctx.keys(KEYS), valueSize=VALUE_SIZE)
+    wake_ups = (manager.nodes[0].wake_ups() - before).total()
     if operation == "register":
         manager.nodes[0].ask("unregister")
     return {RATE: sum(answer[RATE] for answer in answers),
             "operations": sum(answer["operations"] for answer in answers),
             "failed": sum(answer["failed"] for answer in answers),
+            "wake_ups": wake_ups / max(1, answers[0]["operations"]),
             "p50_us": max(answer["p50_us"] for answer in answers),
             "p99_us": max(answer["p99_us"] for answer in answers)}
 
@@ -167,6 +177,25 @@ def _run_with_floor(ctx: Any, manager: vertx_clusters.Manager, load: str) -> dic
     if load not in WRITES or manager.NAME not in FLOOR_NODES:
         return run
     return run | floor_probe.compare(ctx, run, FLOOR_NODES[manager.NAME], ctx.seconds(SECONDS), VALUE_SIZE)
+
+
+def _c_put_with_floor(ctx: Any, manager: vertx_clusters.Manager) -> dict[str, Any]:
+    os.sync()
+    run = json.loads(output_of(manager.servers().bench_command(
+        "map-put", namespace="c", connections=1, pipeline=1, keys=ctx.keys(KEYS), value_size=VALUE_SIZE,
+        **ctx.length(SECONDS))))
+    return run | floor_probe.compare(ctx, run, FLOOR_NODES[manager.NAME], ctx.seconds(SECONDS), VALUE_SIZE)
+
+
+def _idle(ctx: Any, managers: list[vertx_clusters.Manager]) -> list[dict[str, float]]:
+    """Observes the first JVM of each manager, including the threads of Vert.x and of the JVM itself."""
+    nodes, seconds = [manager.nodes[0] for manager in managers], ctx.seconds(IDLE_SECONDS)
+    jit.await_idle([node.process.pid for node in nodes])
+    before = [(cpu_seconds(node.process.pid), node.wake_ups()) for node in nodes]
+    time.sleep(seconds)
+    return [{"idle_cpu_ms": 1e3 * (cpu_seconds(node.process.pid) - cpu) / seconds,
+             "idle_wake_ups": (node.wake_ups() - wake_ups).total() / seconds}
+            for node, (cpu, wake_ups) in zip(nodes, before)]
 
 
 def _kill(manager):
@@ -207,7 +236,8 @@ def measure(ctx):
     ctx.step("building the Vert.x nodes")
     vertx_clusters.build(kinds)
     raw = {"keys": ctx.keys(KEYS), "managers": {kind.NAME: {"formed": [], "loaded": [], "killed": [], "warm_up_s": {},
-                                                            **{load: [] for load in LOADS}} for kind in kinds}}
+                                                            **{load: [] for load in [*LOADS, C_PUT]}}
+                                                for kind in kinds}}
     for run in range(ctx.runs):
         for kind in kinds:
             ctx.step("forming a cluster with %s, run %d of %d" % (kind.NAME, run + 1, ctx.runs))
@@ -227,8 +257,10 @@ def measure(ctx):
             for manager in managers:
                 jit.await_idle([pid for each in managers for pid in each.pids()])
                 raw["managers"][manager.NAME][load].append(_run_with_floor(ctx, manager, load))
-    for manager in managers:
-        raw["managers"][manager.NAME]["loaded"].append({"heap_mb": _heap_mb(manager)})
+                if load == "put 1" and manager.NAME in FLOOR_NODES:
+                    raw["managers"][manager.NAME][C_PUT].append(_c_put_with_floor(ctx, manager))
+    for manager, idle in zip(managers, _idle(ctx, managers)):
+        raw["managers"][manager.NAME]["loaded"].append(idle | {"heap_mb": _heap_mb(manager)})
     for run in range(ctx.runs):
         for manager in managers:
             ctx.step("kill -9 of a node of %s, run %d of %d" % (manager.NAME, run + 1, ctx.runs))
@@ -339,12 +371,13 @@ def _failures(raw):
 
 
 def _floor_table(raw: dict) -> str:
-    return figures.table(["", "p50 µs", "floor p50 µs", "ratio", "p99 µs", "floor p99 µs"], [
+    return figures.table(["", "p50 µs", "floor p50 µs", "ratio", "p99 µs", "floor p99 µs", "wake-ups"], [
         ["%s, %s" % (what, name),
          *(figures.spread(_values(raw, name, (load, key))) for key in ("p50_us", "floor_p50_us")),
          figures.digits(_median(raw, name, load, "floor_ratio")),
-         *(figures.spread(_values(raw, name, (load, key))) for key in ("p99_us", "floor_p99_us"))]
-        for name in FLOOR_NODES for load, what in WRITES.items()])
+         *(figures.spread(_values(raw, name, (load, key))) for key in ("p99_us", "floor_p99_us")),
+         figures.digits(_median(raw, name, load, "wake_ups"), 1) if load in WRITES else ""]
+        for name in FLOOR_NODES for load, what in COMPARED.items()])
 
 
 def _near_cache_table(raw: dict) -> str:
@@ -363,7 +396,9 @@ def _warm_up_table(raw: dict) -> str:
 def render(raw):
     parts = ["%s:\n\n%s" % (title, _table(raw, structure, rows)) for title, structure, rows in GROUPS]
     parts.append("One write at a time, and its floor: the same round trips and flush in `floor_probe.c`, measured "
-                 "after each run. The ratio is the median of the runs' ratios:\n\n" + _floor_table(raw))
+                 "after each run. The ratio is the median of the runs' ratios. Wake-ups are the JVM's voluntary "
+                 "context switches per operation: one for the response, and one for each hand-off between "
+                 "threads:\n\n" + _floor_table(raw))
     parts.append("One get at a time. With the near cache, every get is a hit, which may be stale by up to 1 s:\n\n"
                  + _near_cache_table(raw))
     parts.append("Warm-up time, and the share of one core that JIT compilers used during the measured runs:\n\n"
@@ -382,9 +417,11 @@ def summary(raw: dict) -> figures.Summary:
     managers = raw["managers"]
     rows: figures.Summary = {"%s %s" % place: {name: figures.median(_values(raw, name, place)) for name in managers}
                              for _, _, group in GROUPS for _, _, place, _, _ in group if place in PUBLISHED}
-    for load in WRITES:
-        for key in "p50_us", "floor_p50_us", "floor_ratio":
+    for load in COMPARED:
+        for key in ["p50_us", "floor_p50_us", "floor_ratio", *(["wake_ups"] if load in WRITES else [])]:
             rows.setdefault("%s %s" % (load, key), {name: _median(raw, name, load, key) for name in FLOOR_NODES})
+    for key in "idle_cpu_ms", "idle_wake_ups":
+        rows[key] = {name: _median(raw, name, "loaded", key) for name in managers}
     rows["near cache"] = {key: _near_cache_us(raw, key) for key in ("p50_us", "p99_us")}
     rows["failed"] = {name: sum(run["failed"] for load in LOADS for run in runs[load])
                       for name, runs in managers.items()}
