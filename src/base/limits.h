@@ -449,6 +449,9 @@
 /* Between the rounds of a healthy voter. With a round it stays below VXC_PEER_CONFLICT_MS, so that
  * the report of a second cluster does not flap. */
 #define VXC_DISCOVERY_IDLE_MS 5000u
+/* Times the number of members: between the requests of a member to addresses that it knows to be
+ * those of connected members. The whole cluster thus opens one such connection in this time. */
+#define VXC_DISCOVERY_RECHECK_MS 120000u
 /* An empty node with a secret founds no cluster for this long, so that the members of an existing
  * one can contact it: longer than their pause, and after a peer hello also than their round. */
 #define VXC_DISCOVERY_LISTEN_MS     (VXC_DISCOVERY_PAUSE_MS_MAX + 500u)

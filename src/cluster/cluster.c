@@ -197,16 +197,21 @@ const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)
     return "";
 }
 
-bool vxc_cluster_is_connected(const struct vxc_cluster *c, uint64_t id)
+uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *c, uint64_t id)
 {
     for (int i = 0; id != 0 && i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
 
         if (peer->used && peer->id == id && peer->out != NULL && peer->out->state == LINK_OPEN) {
-            return true;
+            return peer->out->opened_ms;
         }
     }
-    return false;
+    return UINT64_MAX;
+}
+
+bool vxc_cluster_is_connected(const struct vxc_cluster *c, uint64_t id)
+{
+    return vxc_cluster_connected_ms(c, id) != UINT64_MAX;
 }
 
 uint32_t vxc_cluster_connected(const struct vxc_cluster *c,

@@ -195,6 +195,8 @@ const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
 
 /* Is there a proved connection to it, at present? */
 bool vxc_cluster_is_connected(const struct vxc_cluster *cluster, uint64_t id);
+/* When that connection was opened; UINT64_MAX if there is none. */
+uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *cluster, uint64_t id);
 
 /* Whether a frame from it has begun to arrive. */
 bool vxc_cluster_is_receiving(struct vxc_cluster *cluster, uint64_t id);

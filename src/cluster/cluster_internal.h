@@ -81,6 +81,7 @@ struct link {
     bool expects_us;      /* incoming: it means this node, and has a cluster that is not ours */
     bool sent_id;         /* our hello or challenge had a cluster id */
     uint64_t deadline_ms; /* of the handshake */
+    uint64_t opened_ms;   /* when that was complete */
     uint64_t watch_ms;    /* when progress is checked next */
     uint64_t taken_bytes; /* acknowledged by the other side, as last seen … */
     uint64_t taken_ms;    /* … to grow */

@@ -251,6 +251,7 @@ void vxc_link_opened(struct link *link)
                        VXC_ECANCELED); /* where we look for it may be right: it begins just now */
     }
     link->state = LINK_OPEN;
+    link->opened_ms = vxc_cluster_now_ms(link->cluster);
     link->hooks.frame_size_max = VXC_PEER_FRAME_SIZE_MAX;
     link->hooks.allows_slow_link = true; /* see vxc_link_watch() */
     link->deadline_ms = UINT64_MAX;

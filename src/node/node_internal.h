@@ -28,6 +28,7 @@
 #include "node/data/clock_file.h"
 #include "node/data/corruption.h"
 #include "node/data/identity.h"
+#include "node/lifecycle/discover.h"
 #include "node/lifecycle/founding.h"
 #include "node/lifecycle/installer.h"
 #include "node/lifecycle/state.h"
@@ -115,6 +116,7 @@ struct vxc_node {
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_discovery *discovery;
+    struct vxc_known_answers known_answers;
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
     struct vxc_supply *supply;              /* images for peers */

@@ -43,6 +43,8 @@ struct vxc_discovery {
     size_t count;
     struct vxc_discovery_answer *answers;              /* NULL without names */
     struct probe *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* of the answers that are incomplete */
+    size_t previous_count;
+    struct vxc_discovery_answer *previous; /* the answers of the last round */
 };
 
 /* Peer connections log changed and invalid files. */
@@ -178,6 +180,23 @@ static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
     d->probes[probe->index] = probe;
 }
 
+static void ask(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
+{
+    for (size_t i = 0; d->options.is_current != NULL && i < d->previous_count; i++) {
+        const struct vxc_discovery_answer *previous = &d->previous[i];
+
+        if (strcmp(previous->address, answer->address) == 0 &&
+            d->options.is_current(d->options.data, previous)) {
+            answer->asked_ms = previous->asked_ms;
+            answer->error = previous->error;
+            answer->response = previous->response;
+            return;
+        }
+    }
+    answer->asked_ms = vxc_clock_ms(d->options.clock);
+    dial(d, answer);
+}
+
 /* ---- rounds ---- */
 
 /* A new answer without a response. NULL: the address already has one, or there are too many; the
@@ -276,7 +295,7 @@ static void ask_addresses(struct vxc_discovery *d, const struct name *name,
             /* a single name is meant for all nodes, even while it has only one address */
             (void)snprintf(answer->name, sizeof answer->name, "%s",
                            found->count == 1 && d->given_count > 1 ? name->text : address);
-            dial(d, answer);
+            ask(d, answer);
         }
     }
 }
@@ -296,6 +315,7 @@ static void end_lookup(struct vxc_discovery *d, struct name *name)
 
 static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
 {
+    struct vxc_discovery_answer *unused = d->previous;
     struct vxc_cluster_spec extra = {0};
 
     d->options.also_ask(d->options.data, &extra);
@@ -305,6 +325,9 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
     }
     d->is_in_round = true;
     d->due_ms = now_ms + VXC_DISCOVERY_ROUND_MS;
+    d->previous = d->answers;
+    d->previous_count = d->count;
+    d->answers = unused;
     d->count = 0;
     reload_secrets(d);
     for (struct name *name = d->names; name < d->names + d->name_count; name++) {
@@ -424,8 +447,9 @@ int vxc_discovery_create(const struct vxc_discovery_options *options, struct vxc
 
     if (d != NULL && count > 0) {
         d->answers = vxc_calloc(VXC_DISCOVERY_ADDRESSES_MAX, sizeof *d->answers);
+        d->previous = vxc_calloc(VXC_DISCOVERY_ADDRESSES_MAX, sizeof *d->previous);
     }
-    if (d == NULL || (count > 0 && d->answers == NULL) ||
+    if (d == NULL || (count > 0 && (d->answers == NULL || d->previous == NULL)) ||
         vxc_buffer_append(&d->secrets.of[VXC_SECRET_OWN].bytes, options->secret.data,
                           options->secret.size) != 0) {
         vxc_discovery_free(d);
@@ -449,5 +473,6 @@ void vxc_discovery_free(struct vxc_discovery *d)
     abandon_round(d);
     vxc_secrets_free(&d->secrets);
     vxc_free(d->answers);
+    vxc_free(d->previous);
     vxc_free(d);
 }

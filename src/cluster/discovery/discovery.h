@@ -4,7 +4,8 @@
  * An exchange is one connection with one request and one response, authenticated like a peer
  * connection (exchange.c). A round resolves all names, asks all addresses concurrently, and ends
  * when each has responded or failed, or after VXC_DISCOVERY_ROUND_MS. It also asks the primary that
- * a member named in the previous round, and the owner's extra addresses.
+ * a member named in the previous round, and the owner's extra addresses. An address is not asked
+ * while the owner considers its last answer current.
  *
  * Loop thread only. */
 #ifndef VXC_CLUSTER_DISCOVERY_DISCOVERY_H
@@ -33,6 +34,8 @@ struct vxc_discovery_options {
                     struct vxc_discovery_response *response);
     /* Adds the extra addresses of the round that begins. */
     void (*also_ask)(void *data, struct vxc_cluster_spec *extra);
+    /* Whether an answer of the previous round can be reused. NULL = never. */
+    bool (*is_current)(void *data, const struct vxc_discovery_answer *answer);
     /* The answers are borrowed. Returns the ms until the next round, to which jitter is added. */
     uint64_t (*on_round)(void *data, const struct vxc_discovery_answer *answers, size_t count);
 };

@@ -55,6 +55,7 @@ struct vxc_discovery_answer {
     char name[VXC_ADDRESS_TEXT_MAX]; /* the name if it stands for this node alone, else the same */
     uint32_t position;               /* of that name in --discover */
     bool is_referral;                /* not in --discover: a named primary, or an extra address */
+    uint64_t asked_ms;               /* in this round, or an earlier one if it was reused */
     struct vxc_error error;          /* code 0 = there is a response */
     struct vxc_discovery_response response;
 };

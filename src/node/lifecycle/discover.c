@@ -61,15 +61,118 @@ static void request(void *data, struct vxc_discovery_request *out)
                    vxc_cluster_address(n->cluster, n->options.node_id));
 }
 
+/* ---- answers that need no new connection ---- */
+
+/* An idle connection stays open for a while after the other machine has failed. The primary notices
+ * that within an election timeout, so a follower relies on its connections only while it has one. */
+static void note_primary(struct vxc_node *n)
+{
+    struct vxc_known_answers *known = &n->known_answers;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_cluster_members(n->cluster, members);
+    const uint64_t id = vxc_cluster_primary(n->cluster);
+    uint64_t live_id = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id == id &&
+            (id == n->options.node_id || members[i].heard_ms <= n->options.election_timeout_ms)) {
+            live_id = id;
+        }
+    }
+    if (live_id == 0 || live_id != known->primary_id) {
+        known->since_ms = vxc_clock_ms(n->clock);
+    }
+    known->primary_id = live_id;
+}
+
+/* Whether this node is a standby that the primary may promote. Only the primary knows the intended
+ * topology before it is stored. */
+static bool may_fill_vacancy(const struct vxc_node *n)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_cluster_members(n->cluster, members);
+    const uint32_t intended = vxc_replica_intended(n->replica)->voters;
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        voters += members[i].role == VXC_MEMBER_VOTER;
+    }
+    return is_standby(n) && (intended == 0 || voters < intended);
+}
+
+/* The member that gave the answer; 0 = none. A release without discovery returns only an error. */
+static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_answer *answer)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_cluster_members(n->cluster, members);
+    const struct vxc_discovery_response *r = &answer->response;
+    const uint8_t *cluster_id = vxc_node_cluster_id(n);
+    const bool is_older = answer->error.code == VXC_EKIND || answer->error.code == VXC_EPROTO;
+    const bool is_ours = answer->error.code == 0 && r->has_cluster_id && cluster_id != NULL &&
+                         memcmp(r->cluster_id, cluster_id, VXC_CLUSTER_ID_SIZE) == 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const char *address = vxc_cluster_address(n->cluster, members[i].id);
+
+        if ((is_ours && members[i].id == r->node_id) ||
+            (is_older && (vxc_address_is_same(address, answer->address) ||
+                          vxc_address_is_same(address, answer->name)))) {
+            return members[i].id;
+        }
+    }
+    return 0;
+}
+
+/* While the connection to a member stays open, its process has not been replaced. */
+static bool is_current(void *data, const struct vxc_discovery_answer *answer)
+{
+    const struct vxc_node *n = data;
+    const struct vxc_known_answers *known = &n->known_answers;
+    const uint64_t id = member_of(n, answer);
+
+    if (id == 0 || !vxc_node_has_replica(n) || answer->asked_ms < known->since_ms ||
+        known->primary_id == 0 || strcmp(answer->address, known->recheck_address) == 0) {
+        return false;
+    }
+    if (id == n->options.node_id) {
+        return answer->response.life == n->life;
+    }
+    return vxc_cluster_connected_ms(n->cluster, id) < answer->asked_ms &&
+           !(id == known->primary_id && may_fill_vacancy(n));
+}
+
+/* A member's second address, such as that of a proxy, can move to another node unnoticed. So the
+ * addresses take turns to be asked again, in a different order on each member. */
+static void schedule_recheck(struct vxc_node *n, const struct vxc_discovery_answer *answers,
+                             size_t count, uint64_t members)
+{
+    struct vxc_known_answers *known = &n->known_answers;
+    const uint64_t now_ms = vxc_clock_ms(n->clock);
+
+    known->recheck_address[0] = '\0';
+    if (now_ms < known->recheck_ms || count == 0) {
+        return;
+    }
+    if (known->recheck_ms != 0) {
+        memcpy(known->recheck_address,
+               answers[(n->options.node_id + known->rechecks++) % count].address,
+               VXC_ADDRESS_TEXT_MAX);
+    }
+    known->recheck_ms = now_ms + members * VXC_DISCOVERY_RECHECK_MS;
+}
+
+/* ---- rounds ---- */
+
 /* --discover may lack members. A standby needs the primary for its promotion, and an empty node at
  * the address of a member has to learn that this cluster exists. */
 static void also_ask(void *data, struct vxc_cluster_spec *extra)
 {
-    const struct vxc_node *n = data;
+    struct vxc_node *n = data;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
     const uint64_t primary_id = is_standby(n) ? vxc_cluster_primary(n->cluster) : 0;
 
+    note_primary(n);
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t id = members[i].id;
 
@@ -122,6 +225,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
         }
     }
     vxc_cluster_count(n->cluster, &members, &connected);
+    schedule_recheck(n, answers, count, members);
     return lists_others || is_standby(n) || connected + 1 < members ? VXC_DISCOVERY_PAUSE_MS_MAX
                                                                     : VXC_DISCOVERY_IDLE_MS;
 }
@@ -132,6 +236,7 @@ int vxc_node_open_member_discovery(struct vxc_node *n, struct vxc_error *err)
                                                 .request = request,
                                                 .respond = respond,
                                                 .also_ask = also_ask,
+                                                .is_current = is_current,
                                                 .on_round = on_round};
 
     return vxc_node_open_discovery(n, &hooks, err);

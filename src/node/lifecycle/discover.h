@@ -8,13 +8,23 @@
  *
  * A running node (discover.c) responds to candidates, and with --discover keeps asking the same
  * names. That is how a standby is promoted, members with new addresses are found, and a second
- * cluster is reported. */
+ * cluster is reported. It does not ask a member again that has stayed connected since it answered.
+ */
 #ifndef VXC_NODE_LIFECYCLE_DISCOVER_H
 #define VXC_NODE_LIFECYCLE_DISCOVER_H
 
 #include "cluster/discovery/discovery.h"
 
 struct vxc_node;
+
+/* What decides whether a member reuses the answers of earlier rounds. */
+struct vxc_known_answers {
+    uint64_t primary_id; /* at the start of the round; 0 = none, or it was silent */
+    uint64_t since_ms;   /* answers from before this time are outdated */
+    uint64_t recheck_ms; /* when one address is asked regardless; 0 = not scheduled */
+    uint64_t rechecks;
+    char recheck_address[VXC_ADDRESS_TEXT_MAX]; /* that address, in the next round; "" = none */
+};
 
 /* ---- candidate.c ---- */
 

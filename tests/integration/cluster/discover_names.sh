@@ -67,6 +67,20 @@ cp -p "$work/secret" "$work/secret.other"
 start 4
 check 'a node that reaches only a follower joins, during a secret rotation' has_members '1 2 3' 3 1
 
+connections() { awk '$1 == "Tcp:" && $7 ~ /^[0-9]/ { print $7 }' /proc/net/snmp; } # PassiveOpens
+quiet_count=0 quiet_since=0
+is_quiet() { # for longer than the pause between the rounds of a voter
+    [ "$(connections)" = "$quiet_count" ] || quiet_count=$(connections) quiet_since=$(now_ms)
+    [ $(($(now_ms) - quiet_since)) -gt 5500 ]
+}
+publish 1 2 3 4 9
+check 'a complete cluster with a standby opens no connections' wait_until "$hang_seconds" is_quiet
+start 9 --discover 10.7.2.9 --expect 1
+check 'but a node at an unused address is contacted' has_members '1 2 3' 3 2
+crash 9
+at '1 2 3' member remove "$(at '1 2 3' member list -o json | jq 'map(.id) | max')" --yes
+wipe 9
+
 publish 1 2 3
 for label in $(seq 5 17); do start "$label"; done
 limit_is_reported() { grep -q 'limit of 16 members' "$work"/*.log; }
