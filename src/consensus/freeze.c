@@ -102,8 +102,17 @@ void vxc_freeze_configure(struct vxc_freeze *freeze, uint64_t index, struct vxc_
 void vxc_freeze_applied(struct vxc_freeze *freeze, uint64_t now_ms)
 {
     freeze->newest_ms = now_ms == 0 ? 1 : now_ms;
-    if (freeze->applied_ms == 0) {
+    if (freeze->applied_ms == 0 || freeze->only_ticks) {
         freeze->applied_ms = freeze->newest_ms;
+    }
+    freeze->only_ticks = false;
+}
+
+void vxc_freeze_ticked(struct vxc_freeze *freeze, uint64_t now_ms)
+{
+    if (freeze->applied_ms == 0) {
+        freeze->applied_ms = now_ms == 0 ? 1 : now_ms;
+        freeze->only_ticks = true;
     }
 }
 
@@ -138,6 +147,7 @@ static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
     };
     freeze->logged_at[FROZEN] = freeze->logged_bytes;
     freeze->applied_ms = 0;
+    freeze->only_ticks = false;
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
     vxc_freeze_collect(freeze); /* a synchronous store is done already */
@@ -286,6 +296,9 @@ static uint64_t due_ms(const struct vxc_freeze *freeze, const struct vxc_table_s
     const uint64_t most_ms =
         stats->dirty_rows < VXC_FREEZE_MANY_ROWS ? VXC_FREEZE_TRICKLE_MS : loaded_ms;
 
+    if (freeze->only_ticks) {
+        return freeze->applied_ms + VXC_FREEZE_TICKS_MS;
+    }
     return vxc_min_u64(freeze->newest_ms + freeze->idle_ms, freeze->applied_ms + most_ms);
 }
 
@@ -430,6 +443,13 @@ void vxc_freeze_each(struct vxc_freeze *freeze)
 }
 
 /* ---- inspection ---- */
+
+uint64_t vxc_freeze_rows_index(const struct vxc_freeze *freeze)
+{
+    return freeze->only_ticks && !vxc_table_freezing(freeze->table)
+               ? vxc_fsm_applied_index(freeze->fsm)
+               : freeze->committed.index;
+}
 
 bool vxc_freeze_awaits_disk(const struct vxc_freeze *freeze)
 {

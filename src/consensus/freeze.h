@@ -45,6 +45,7 @@ enum {
     VXC_FREEZE_BYTES_PER_S = 64 * 1024 * 1024,
     VXC_FREEZE_LOADED_MS_MIN = 5000,
     VXC_FREEZE_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */
+    VXC_FREEZE_TICKS_MS = 600000,     /* for entries that change no row: a replay of 300 ticks */
     VXC_FREEZE_LOOK_MS = 100, /* between looks at the store's statistics, which are costly */
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* bytes of log between syncs: half the trailing part */
 };
@@ -74,6 +75,7 @@ struct vxc_freeze {
     uint64_t configuration_index;
     uint64_t applied_ms;  /* when the oldest entry not yet frozen was applied; 0 = none */
     uint64_t newest_ms;   /* when the newest one was */
+    bool only_ticks;      /* none of them has changed a row */
     uint64_t state_bytes; /* of the pages in use after the last commit */
     uint64_t wanted;      /* somebody waits for a commit of this entry; 0 = nobody does */
 
@@ -110,6 +112,8 @@ void vxc_freeze_configure(struct vxc_freeze *freeze, uint64_t index,
                           struct vxc_slice configuration);
 /* A whole entry is applied. */
 void vxc_freeze_applied(struct vxc_freeze *freeze, uint64_t now_ms);
+/* The same for an entry that has only advanced the cluster time. */
+void vxc_freeze_ticked(struct vxc_freeze *freeze, uint64_t now_ms);
 /* Bytes were handed to the log. */
 void vxc_freeze_logged(struct vxc_freeze *freeze, uint64_t bytes);
 
@@ -140,6 +144,9 @@ bool vxc_freeze_sync(struct vxc_freeze *freeze);
 void vxc_freeze_each(struct vxc_freeze *freeze);
 
 /* ---- inspection ---- */
+
+/* The last entry up to which the store has every changed row. */
+uint64_t vxc_freeze_rows_index(const struct vxc_freeze *freeze);
 
 /* A commit or a sync is running, and is not waiting for disk space. */
 bool vxc_freeze_awaits_disk(const struct vxc_freeze *freeze);
