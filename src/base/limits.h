@@ -254,7 +254,7 @@
 /* ms by which those entries may arrive later than the recorded one; a crash can forget as much */
 #define VXC_TIME_RECORD_SLACK_MS 100u
 /* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
- * running time that a reboot can forget; each entry costs a flush of the log and of the state. */
+ * running time that a reboot can forget; each entry costs a flush of the log. */
 #define VXC_TICK_MS_MAX 2000u
 #define VXC_TICK_MS_MIN 250u /* the first interval of a term */
 

@@ -137,7 +137,7 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     return now_ms >= replica->admission.reclaim.paused_until_ms &&
-           (replica->freeze.committed.index < last_accepted_index(replica) ||
+           (vxc_freeze_rows_index(&replica->freeze) < last_accepted_index(replica) ||
             has_recently_shrunk(replica, now_ms));
 }
 
@@ -152,7 +152,7 @@ static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
     }
     if (!replica->ready || !is_reclaim_pending(replica)) {
         wait->index = 0;
-    } else if (replica->freeze.committed.index < wait->index ||
+    } else if (vxc_freeze_rows_index(&replica->freeze) < wait->index ||
                (replica->space.shrinking && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
         wait->deadline_ms = now_ms + RECLAIM_MS;
     } else if (now_ms >= wait->deadline_ms || !has_recently_shrunk(replica, now_ms)) {

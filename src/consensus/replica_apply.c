@@ -71,6 +71,19 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
     }
 }
 
+/* Whether the entry will change nothing but the cluster time. */
+static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
+{
+    struct vxc_entry_head head;
+    struct vxc_slice commands;
+
+    return entry->type == VXC_LOG_COMMAND &&
+           vxc_entry_read_head(entry->payload, &head, &commands) == 0 && head.count == 0 &&
+           vxc_max_u64(head.stamp_ms, vxc_fsm_stamp_ms(replica->options.fsm)) <
+               vxc_fsm_next_deadline_ms(replica->options.fsm) &&
+           entry->term == vxc_log_term(replica->options.log, entry->index - 1);
+}
+
 /* Applies the next entry, which may pause. Returns its size. */
 static size_t apply_next(struct vxc_replica *replica)
 {
@@ -87,6 +100,9 @@ static size_t apply_next(struct vxc_replica *replica)
         vxc_need_memory(vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
                         "an entry of the Raft log");
         entry.payload = vxc_buffer_slice(&copy);
+    }
+    if (!is_mere_tick(replica, &entry)) {
+        replica->changed_index = entry.index;
     }
     switch (entry.type) {
     case VXC_LOG_COMMAND:
@@ -140,6 +156,16 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
+/* If corruption of the last block cuts a tick from the log, a single node loses only that time.
+ * Other members would count on the entry. */
+static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
+{
+    vxc_freeze_ticked(&replica->freeze, time_ms);
+    if (replica->committed.count == 1) {
+        vxc_log_omit_marker(replica->options.log, replica->applied_index);
+    }
+}
+
 /* What follows each call of the state machine. False when the next entry cannot begin. */
 static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
 {
@@ -147,7 +173,11 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
         return false;
     }
     count_applied(replica);
-    vxc_freeze_applied(&replica->freeze, time_ms);
+    if (replica->changed_index == replica->applied_index) {
+        vxc_freeze_applied(&replica->freeze, time_ms);
+    } else {
+        note_tick(replica, time_ms);
+    }
     if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
         vxc_freeze_checkpoint(&replica->freeze);
     }

@@ -308,6 +308,7 @@ struct vxc_replica {
     /* checkpoints */
     uint64_t checkpoint_told; /* digest of this one was sent */
     uint64_t checkpoint_ms;   /* when the primary proposes the next */
+    uint64_t changed_index;   /* of the last applied entry that was more than a tick */
     uint64_t checkpoint_seen; /* what was applied when it proposed the last */
 
     uint64_t turns_total, entries_total, commands_total;

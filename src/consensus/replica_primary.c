@@ -294,7 +294,7 @@ void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
     if (!replica->ready || now_ms < replica->checkpoint_ms) {
         return;
     }
-    if (replica->checkpoint_ms != 0 && replica->applied_index > replica->checkpoint_seen &&
+    if (replica->checkpoint_ms != 0 && replica->changed_index > replica->checkpoint_seen &&
         !vxc_engine_is_alone(replica->engine)) {
         if (vxc_replica_checkpoint(replica, NULL) != 0) {
             return; /* the next turn tries again */

@@ -143,6 +143,8 @@ struct vxc_log {
     uint64_t durable_sequence;
     uint64_t marked_sequence;  /* durable sequence that the last issued unit carries */
     uint64_t content_sequence; /* of the last unit that is not a marker */
+    uint64_t content_index;    /* first entry of that unit; 0 = unknown */
+    uint64_t omitted_sequence; /* of a unit that needs no marker while the log is open */
     /* units: a ring of pointers, positions count for ever */
     struct log_unit **units;
     size_t unit_mask; /* ring size − 1 */

@@ -193,6 +193,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
     log->marked_sequence = log->durable_sequence;
     if (unit->kind != VXC_LOG_UNIT_MARKER) {
         log->content_sequence = header.sequence;
+        log->content_index = unit->first_index;
     }
     if (unit->count > 0) {
         log->issued_index = unit->first_index + unit->count - 1;
@@ -420,6 +421,14 @@ void log_mark(struct vxc_log *log)
     }
 }
 
+void vxc_log_omit_marker(struct vxc_log *log, uint64_t index)
+{
+    if (index == log->last_index && index == log->content_index &&
+        log->marked_sequence + 1 == log->content_sequence) {
+        log->omitted_sequence = log->content_sequence;
+    }
+}
+
 uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
 {
     if (log->read_only) {
@@ -434,7 +443,8 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
         log_issue(log); /* tries again when it is time */
         return LOG_SPACE_RETRY_MS;
     }
-    if (log->content_sequence <= log->marked_sequence) {
+    if (log->content_sequence <= log->marked_sequence ||
+        log->content_sequence == log->omitted_sequence) {
         return UINT64_MAX;
     }
     if (now_ms - log->idle_since_ms < VXC_LOG_MARKER_IDLE_MS) {

@@ -244,6 +244,16 @@ def expiry_frees_a_full_disk():
 
 
 @check
+def a_full_disk_is_reported_between_ticks():
+    with single("ticks") as node:
+        ask(node, "map_put", map="m", key="k", value="v", ttl_ms=3_600_000)
+        take_all_space(node)
+        index = node.status()["applied_index"]
+        until(lambda: node.status()["applied_index"] > index + 1, what="no ticks are written")
+        until(lambda: "is full" in node.status()["write_rejection"], what="the status names no rejection")
+
+
+@check
 def sessions_locks_and_revocations_work_on_a_full_disk():
     with single("sessions") as node, contextlib.closing(node.connect()) as holder:
         holder.open_session()

@@ -612,6 +612,87 @@ static void ticks_are_written_only_while_a_deadline_is_pending(void **state)
     cluster_destroy(&r.c);
 }
 
+struct costs {
+    uint64_t entries, units, commits;
+};
+
+static struct costs costs_of(const struct world *world)
+{
+    struct vxc_log_stats log;
+    struct vxc_store_stats store;
+
+    vxc_log_stats(world->log, &log);
+    vxc_store_stats(world->store, &store);
+    return (struct costs){vxc_log_last_index(world->log), log.units_total, store.commits_total};
+}
+
+/* Turns until a tick is half an interval old. */
+static void pass_ticks(struct cluster *c, uint64_t count)
+{
+    const uint64_t index = vxc_log_last_index(c->worlds[1].log) + count;
+
+    while (vxc_log_last_index(c->worlds[1].log) < index) {
+        cluster_turn(c);
+    }
+    turns(c, VXC_TICK_MS_MAX / 2 / TURN_MS);
+}
+
+static void a_tick_costs_one_block_of_log_and_in_a_cluster_a_marker(void **state)
+{
+    enum { TICKS = VXC_CHECKPOINT_MS / VXC_TICK_MS_MAX + 1 };
+
+    (void)state;
+    for (uint32_t voters = 1; voters <= 3; voters += 2) {
+        struct costs before[NODES_MAX + 1];
+        struct write write;
+        struct cluster c;
+
+        cluster_create_of(&c, voters);
+        assert_int_equal(world_put_ttl(&c.worlds[primary(&c)], &write, "k", "v", HOUR_MS), 0);
+        wait_for(&c, &write, 0);
+        pass_ticks(&c, 2 * TICKS); /* past the checkpoint for the put */
+        for (uint64_t i = 1; i <= voters; i++) {
+            before[i] = costs_of(&c.worlds[i]);
+        }
+        pass_ticks(&c, TICKS);
+        for (uint64_t i = 1; i <= voters; i++) {
+            const struct costs after = costs_of(&c.worlds[i]);
+
+            assert_int_equal(after.commits, before[i].commits);
+            assert_int_equal(after.entries - before[i].entries, TICKS);
+            assert_int_equal(after.units - before[i].units, voters == 1 ? TICKS : 2 * TICKS);
+        }
+        cluster_destroy(&c);
+    }
+}
+
+static void a_snapshot_gets_the_time_of_the_last_tick(void **state)
+{
+    struct vxc_replica_status status;
+    struct world *world;
+    uint64_t index;
+    struct run r;
+
+    (void)state;
+    start(&r, 1);
+    world = &r.c.worlds[1];
+    pass_ticks(&r.c, 2);
+    vxc_replica_status(world->replica, &status);
+    assert_int_equal(status.lmdb_applied_index, status.applied_index);
+    index = vxc_replica_ask_commit(world->replica);
+    assert_int_equal(vxc_replica_asked_commit(world->replica, index), VXC_EBUSY);
+    turns(&r.c, SLACK_MS / TURN_MS);
+    assert_int_equal(vxc_replica_asked_commit(world->replica, index), 0);
+    assert_int_equal(vxc_store_meta(world->store)->cluster_time_ms, vxc_fsm_stamp_ms(world->fsm));
+
+    while (is_present(&r)) {
+        cluster_turn(&r.c);
+    }
+    turns(&r.c, SLACK_MS / TURN_MS); /* the tick that expires the entry is committed as usual */
+    assert_int_equal(vxc_store_meta(world->store)->applied_index, vxc_log_last_index(world->log));
+    cluster_destroy(&r.c);
+}
+
 static void ticks_leave_the_reserve_of_a_full_log_to_expiry(void **state)
 {
     struct run r;
@@ -648,6 +729,8 @@ int main(void)
         cmocka_unit_test(the_first_read_after_a_suspend_waits_for_expiry),
         cmocka_unit_test(the_record_costs_writes_only_on_busy_followers),
         cmocka_unit_test(ticks_are_written_only_while_a_deadline_is_pending),
+        cmocka_unit_test(a_tick_costs_one_block_of_log_and_in_a_cluster_a_marker),
+        cmocka_unit_test(a_snapshot_gets_the_time_of_the_last_tick),
         cmocka_unit_test(ticks_leave_the_reserve_of_a_full_log_to_expiry),
     };
 
