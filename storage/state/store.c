@@ -351,6 +351,7 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
         vxc_store_end_reads(store); /* an offline tool stays at what it saw first */
         vxc_store_drop_compact(store);
     }
+    vxc_store_resume_reserve(store);
     if (store->options.compacts) {
         rv = vxc_store_compact_at_open(store, err);
     }

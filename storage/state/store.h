@@ -38,9 +38,10 @@ struct vxc_store_compaction {
 struct vxc_store_options {
     uint64_t map_size;      /* bytes; 0 = VXC_LMDB_MAP_SIZE (64 GiB under the thread sanitizer) */
     uint64_t reserve_bytes; /* preallocated behind the file for deletes; 0 = none */
-    uint64_t buffer_bytes_max; /* of modified pages; 0 = VXC_COMMIT_PAGES_BYTES_MAX */
-    bool read_only;            /* offline tools */
-    bool synchronous;          /* commits run in the caller: tests, `--apply each`, the simulator */
+    uint64_t first_reserve_bytes; /* of those, until vxc_store_grow_reserve(); 0 = all at once */
+    uint64_t buffer_bytes_max;    /* of modified pages; 0 = VXC_COMMIT_PAGES_BYTES_MAX */
+    bool read_only;               /* offline tools */
+    bool synchronous; /* commits run in the caller: tests, `--apply each`, the simulator */
     bool compacts; /* opening makes a file smaller of which most is free, if that takes a while */
     /* Told meanwhile, and each time that a file has become smaller; loop thread. NULL: nobody. */
     void (*on_compact)(void *data, const struct vxc_store_compaction *news);
@@ -206,6 +207,8 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
  * while that claim would take most of the space it frees. Until this is called, the store assumes
  * the claim of a Raft log with two segments. */
 void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes);
+/* Preallocates the whole reserve from now on, in the background. */
+void vxc_store_grow_reserve(struct vxc_store *store);
 
 /* What has to be looked at often: cheaper than all stats. */
 struct vxc_store_condition {

@@ -140,10 +140,12 @@ struct vxc_store {
     bool reclaiming;  /* the storage thread deletes garbage outside of commits, or copies */
     unsigned waiters; /* threads that wait for a commit or a sync */
     enum vxc_store_swap swap;
-    bool renewal_due;         /* the loop thread is asked to close and open the environment */
-    bool trim_due;            /* that is done: free memory goes back to the system */
-    uint64_t digest_done;     /* total after the commit that is done */
-    uint64_t allocated_bytes; /* of the file, with the reserve behind its end; 0 = unknown */
+    bool renewal_due;             /* the loop thread is asked to close and open the environment */
+    bool trim_due;                /* that is done: free memory goes back to the system */
+    uint64_t digest_done;         /* total after the commit that is done */
+    atomic_bool reserve_is_whole; /* not only its first part is preallocated */
+    bool reserve_due;             /* that is new, and the storage thread has yet to act on it */
+    uint64_t allocated_bytes;     /* of the file, with the reserve behind its end; 0 = unknown */
     struct vxc_store_job job;
     struct vxc_store_stats stats;
     int event_fd;
@@ -174,6 +176,8 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 
 /* ---- disk space (store_space.c) ---- */
 
+/* Notes whether an earlier run has grown the reserve. */
+void vxc_store_resume_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before there is one. */
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);

@@ -2,7 +2,8 @@
  *
  * LMDB copies every page that it changes, so a delete needs space before it frees any. The reserve
  * is allocated behind the end of data.mdb (FALLOC_FL_KEEP_SIZE), where no other program can take it
- * and the next commit finds it without having to release anything. It is topped up after commits.
+ * and the next commit finds it without having to release anything. It is topped up after commits. A
+ * small state needs only a part of it, because a commit copies no more pages than there are.
  *
  * This file only measures. src/consensus/space.h decides what is admitted. */
 #include "storage/state/store_internal.h"
@@ -31,6 +32,35 @@ static uint64_t reserve_bytes(const struct vxc_store *store, uint64_t live)
 
     return vxc_max_u64(store->options.reserve_bytes,
                        vxc_min_u64(live, entry_pages * store->page_size));
+}
+
+static uint64_t preallocation_goal(const struct vxc_store *store)
+{
+    return atomic_load(&store->reserve_is_whole) ? reserve_bytes(store, store->writer.live_bytes)
+                                                 : store->options.first_reserve_bytes;
+}
+
+void vxc_store_resume_reserve(struct vxc_store *store)
+{
+    const uint64_t first = store->options.first_reserve_bytes;
+    const uint64_t on_disk = vxc_store_file_bytes(store) + vxc_store_reserve_on_disk(store);
+
+    atomic_store(&store->reserve_is_whole, first == 0 || on_disk >= store->options.reserve_bytes);
+}
+
+void vxc_store_grow_reserve(struct vxc_store *store)
+{
+    if (atomic_exchange(&store->reserve_is_whole, true)) {
+        return;
+    }
+    (void)pthread_mutex_lock(&store->mutex);
+    if (store->options.synchronous) {
+        store->allocated_bytes = vxc_store_top_up(store, store->allocated_bytes);
+    } else {
+        store->reserve_due = true;
+        (void)pthread_cond_signal(&store->work);
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
 }
 
 static bool allocate(int fd, uint64_t from, uint64_t to)
@@ -70,7 +100,7 @@ uint64_t vxc_store_unmet_claim(const struct vxc_store *store)
 static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool ignores_claims)
 {
     const uint64_t used = vxc_store_file_bytes(store);
-    const uint64_t goal = used + reserve_bytes(store, store->writer.live_bytes);
+    const uint64_t goal = used + preallocation_goal(store);
     uint64_t on_disk;
     uint64_t limit;
     struct stat st;
@@ -150,7 +180,7 @@ static uint64_t oldest_read(const struct vxc_store *store)
 bool vxc_store_awaits_reader(struct vxc_store *store)
 {
     const uint64_t used = vxc_store_file_bytes(store);
-    const uint64_t half = store->options.reserve_bytes / 2;
+    const uint64_t half = vxc_min_u64(preallocation_goal(store), store->options.reserve_bytes) / 2;
     struct vxc_capacity disk;
     MDB_envinfo info;
     uint64_t left;
@@ -238,6 +268,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
 {
     struct vxc_capacity disk;
     uint64_t allocated;
+    bool is_allocating;
 
     if (store->options.reserve_bytes == 0) {
         return false;
@@ -254,12 +285,18 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     }
     (void)pthread_mutex_lock(&store->mutex);
     allocated = store->allocated_bytes;
+    is_allocating = store->reserve_due && store->reclaiming;
     *space = (struct vxc_store_space){.page_size = store->page_size,
                                       .disk_free = disk.free,
                                       .live = store->stats.live_bytes,
                                       .has_garbage = store->stats.garbage_left,
                                       .compacting = store->compacting};
     (void)pthread_mutex_unlock(&store->mutex);
+    /* The new blocks would count neither as free nor as preallocated. */
+    if (is_allocating && store->last_space.page_size != 0) {
+        *space = store->last_space;
+        return true;
+    }
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
     space->reserve = reserve_bytes(store, space->live) + space->live / FREE_LIST_DIVISOR;
     count_free_pages(store, space);

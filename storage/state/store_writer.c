@@ -72,6 +72,7 @@ static void clear_dead_readers(struct vxc_store *store)
 
 static void top_up_reserve(struct vxc_store *store)
 {
+    const bool was_due = store->reserve_due;
     uint64_t allocated = store->allocated_bytes;
 
     store->reclaiming = true; /* the environment is in use */
@@ -80,6 +81,7 @@ static void top_up_reserve(struct vxc_store *store)
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
     store->allocated_bytes = allocated;
+    store->reserve_due = store->reserve_due && !was_due;
 }
 
 static int try_commit(struct vxc_store *store)
@@ -299,6 +301,8 @@ static void *storage_thread(void *data)
             (void)wait_for_work(store, RETRY_MS);
         } else if (store->closing) {
             break;
+        } else if (store->reserve_due) {
+            top_up_reserve(store);
         } else {
             be_idle(store);
         }
