@@ -128,6 +128,10 @@
 #define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and recycled */
 /* bytes of a segment on a small disk: the largest entry still fits */
 #define VXC_LOG_SEGMENT_SIZE_MIN (20u * VXC_MIB)
+/* bytes of the segments of a new log: an entry of the target size fits, and so does the reserve */
+#define VXC_LOG_SEGMENT_SIZE_FIRST (2u * VXC_MIB)
+/* A segment that fills in less time is followed by larger ones, because a rotation costs flushes. */
+#define VXC_LOG_SEGMENT_FILL_MS 60000u
 /* bytes of the last segment that are kept for removals: 192 entries of them, and 64 elections */
 #define VXC_LOG_RESERVE      (1u * VXC_MIB)
 #define VXC_LOG_INFLIGHT_MAX 4u /* write units in flight: 2–4 give 2.4x the flushes */
@@ -215,6 +219,10 @@
  * expire VXC_REAP_ROWS_PER_ENTRY scattered rows fit the minimum */
 #define VXC_STATE_RESERVE_MIN (16ull * VXC_MIB)
 #define VXC_STATE_RESERVE_MAX (32ull * VXC_MIB)
+/* bytes of state up to which a single node keeps its first segment size and reserve */
+#define VXC_STATE_SMALL_BYTES (1ull * VXC_MIB)
+/* bytes of that reserve: a quarter for session state, a copy of every page, and the margins */
+#define VXC_STATE_RESERVE_FIRST (10ull * VXC_MIB)
 /* bytes by which session state may grow the state while a majority of the voters is full: a part of
  * the smallest reserve that deletes do not need */
 #define VXC_SESSION_ALLOWANCE_BYTES (VXC_STATE_RESERVE_MIN / 4)

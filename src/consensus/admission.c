@@ -10,6 +10,9 @@ const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
     [VXC_WAIT_LOG_TRUNCATION] =
         {VXC_EBUSY, "log_truncation",
          "busy: the disk is nearly full, and the Raft log is being truncated; retry later"},
+    [VXC_WAIT_LOG_GROWTH] =
+        {VXC_EBUSY, "log_growth",
+         "busy: the Raft log is being enlarged for a write of this size; retry later"},
     [VXC_WAIT_STATE_COMMIT] =
         {VXC_EBUSY, "state_commit",
          "busy: the disk is nearly full, and earlier writes must be committed first; retry later"},
@@ -114,6 +117,18 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
     return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
 }
 
+/* An entry that never finds a segment would block all later ones, including deletes. */
+static enum vxc_admission decide_size(const struct vxc_admission_facts *facts, uint64_t bytes)
+{
+    if (facts->log.entry_max == 0 || bytes <= facts->log.entry_max) {
+        return VXC_ACCEPT;
+    }
+    if (facts->log.can_grow) {
+        return VXC_WAIT_LOG_GROWTH;
+    }
+    return facts->truncation_frees_log ? VXC_WAIT_LOG_TRUNCATION : VXC_REJECT_DISK_FULL;
+}
+
 enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
                                         const struct vxc_admission_request *request)
 {
@@ -138,7 +153,7 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     if (decision == VXC_ACCEPT && write_class != VXC_WRITE_REMOVAL && facts->backlog_full) {
         return facts->commit_failed ? VXC_REJECT_DISK_FULL : VXC_WAIT_COMMIT_BACKLOG;
     }
-    return decision;
+    return decision == VXC_ACCEPT ? decide_size(facts, request->alone_bytes) : decision;
 }
 
 enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,

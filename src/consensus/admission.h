@@ -16,6 +16,7 @@
 enum vxc_admission {
     VXC_ACCEPT,
     VXC_WAIT_LOG_TRUNCATION,
+    VXC_WAIT_LOG_GROWTH,
     VXC_WAIT_STATE_COMMIT,
     VXC_WAIT_RECLAIM,
     VXC_WAIT_QUOTA,
@@ -75,6 +76,7 @@ struct vxc_admission_request {
     uint64_t entry_bytes; /* of the log entry that would contain the write */
     uint64_t state_bytes; /* that it adds to the state, at most */
     uint64_t quota_bytes; /* that it adds to the quota's usage, at most */
+    uint64_t alone_bytes; /* of a log entry with only this write, at most */
 };
 
 enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,

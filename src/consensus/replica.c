@@ -254,10 +254,10 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
     return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
 }
 
-/* The trailing log for a new base. A nearly full disk keeps none. */
+/* The trailing log for a new base. A small node or a nearly full disk keeps none. */
 static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
-    if (replica->space.tight) {
+    if (vxc_replica_keeps_log_short(replica)) {
         return 0;
     }
     return vxc_max_u64(vxc_replica_trailing_bytes(replica),

@@ -11,6 +11,7 @@ enum {
     BACKOFF_MS = 100,      /* after a failed write to the log, until the next attempt */
     STALL_POLL_MS = 20,    /* between decisions for a write that waits */
     COMMAND_OVERHEAD = 64, /* bytes of quota beyond the size of a request, at most */
+    ENTRY_OVERHEAD = 1024, /* bytes of a log entry beyond that size, at most */
     /* Deleted data can take this long after its commit to become free space: the state is compacted
      * after an idle second, and a follower's report of a full disk has to expire. */
     RECLAIM_MS = 2 * VXC_PEER_LACK_MS,
@@ -220,6 +221,7 @@ static struct vxc_admission_request request_of(const struct vxc_replica *replica
         .entry_bytes = replica->proposals.open.size + size,
         .state_bytes = size,
         .quota_bytes = vxc_write_class_grows(write_class) ? size + COMMAND_OVERHEAD : 0,
+        .alone_bytes = size + ENTRY_OVERHEAD,
     };
 }
 
@@ -230,6 +232,9 @@ static void record_wait(struct vxc_replica *replica, enum vxc_admission decision
 
     a->totals[decision] += !vxc_replica_is_stalled(replica, decision);
     a->stalls |= 1u << decision;
+    if (decision == VXC_WAIT_LOG_GROWTH) {
+        vxc_replica_grow_storage(replica);
+    }
     if (decision == VXC_WAIT_RECLAIM && a->reclaim.index == 0) {
         a->reclaim.index = last_accepted_index(replica);
         a->reclaim.deadline_ms = vxc_replica_now_ms(replica) + RECLAIM_MS;
@@ -325,7 +330,7 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
         a->quorum_base = 0;
     }
     limit_reclaim_wait(replica, now_ms);
-    if ((a->stalls & ~(1u << VXC_WAIT_QUOTA)) != 0) {
+    if ((a->stalls & ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH)) != 0) {
         vxc_freeze_want(&replica->freeze, replica->applied_index);
     }
     a->previous_stalls = a->stalls;

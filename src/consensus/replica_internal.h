@@ -145,7 +145,7 @@ struct vxc_replica_space {
     uint64_t measured_ms, measured_index;
     bool ample;            /* writes need not be checked one by one */
     bool tight;            /* the log keeps no trailing part */
-    bool trims_early;      /* … and has a segment to drop: commit and sync now */
+    bool trims_early;      /* a short log has a segment to drop: commit and sync now */
     bool shrinking;        /* rows of cleared objects are being deleted, or the file compacted */
     uint64_t live_peak;    /* bytes: the largest size of the state since … */
     uint64_t shrunk_ms;    /* … it last shrank noticeably; 0 = never */
@@ -586,6 +586,10 @@ static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
 
 /* Measures the disk and acts on it; returns ms until it wants to be called again. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
+/* Starts to give a small node the segments for the largest entry, and its whole reserve. */
+void vxc_replica_grow_storage(struct vxc_replica *replica);
+/* Whether the log drops every segment as early as possible. */
+bool vxc_replica_keeps_log_short(const struct vxc_replica *replica);
 /* The current measurement and backlog; NULL if the disk is unknown or has ample space. */
 const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
                                                 struct vxc_space_backlog *backlog);

@@ -15,6 +15,33 @@ enum {
     ORDINARY_WRITE_BYTES = VXC_MIB,
 };
 
+/* ---- a small node ---- */
+
+void vxc_replica_grow_storage(struct vxc_replica *replica)
+{
+    vxc_store_grow_reserve(replica->options.store);
+    vxc_log_grow(replica->options.log);
+}
+
+/* Only a single node can refuse every entry that it has no space for. A member of a cluster must be
+ * able to store the largest one, or that entry could block the deletes behind it. */
+static void grow_with_use(struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    if (newest.count != 1 || replica->freeze.state_bytes >= VXC_STATE_SMALL_BYTES) {
+        vxc_replica_grow_storage(replica);
+    } else if (!vxc_log_is_small(replica->options.log)) {
+        vxc_store_grow_reserve(replica->options.store);
+    }
+}
+
+bool vxc_replica_keeps_log_short(const struct vxc_replica *replica)
+{
+    return replica->space.tight || vxc_log_is_small(replica->options.log);
+}
+
 /* ---- measuring ---- */
 
 static uint64_t unapplied_bytes(const struct vxc_replica *replica)
@@ -77,7 +104,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     vxc_log_stats(log, &stats);
     if (!s->known) {
         s->tight = stats.no_space;
-        s->trims_early = s->tight && stats.segments > 1;
+        s->trims_early = vxc_replica_keeps_log_short(replica) && stats.segments > 1;
         s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
         replica->freeze.disk_commit_bytes = UINT64_MAX;
         return;
@@ -85,6 +112,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.segment = stats.segment_size;
     s->disk.log = stats.bytes_on_disk;
     s->disk.log_dropped = stats.bytes_dropped;
+    s->disk.log_is_one_file = stats.no_space && stats.segments <= 1 && stats.bytes_dropped == 0;
     s->retention_max =
         vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, vxc_log_base(log)->index));
     retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
@@ -95,7 +123,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
-    s->trims_early = s->tight && stats.segments > 1;
+    s->trims_early = vxc_replica_keeps_log_short(replica) && stats.segments > 1;
     s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
     if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {
@@ -209,6 +237,7 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
     if (now_ms - s->measured_ms >= MEASURE_MS ||
         s->measured_index != replica->freeze.committed.index) {
         measure(replica, now_ms);
+        grow_with_use(replica);
         if (replica->role == VXC_ENGINE_LEADER) {
             note_current_followers(replica, now_ms);
             offer_smaller_state(replica, now_ms);

@@ -88,8 +88,10 @@ static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending
 static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
 {
     const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
+    const uint64_t every_page = space->state.live + pending + size + VXC_DISK_HYSTERESIS_BYTES;
+    const uint64_t for_deletes = vxc_min_u64(reserve - reserve / OVERDRAFT_DIVISOR, every_page);
 
-    return available(space, 0) >= reserve - reserve / OVERDRAFT_DIVISOR + pending + size &&
+    return available(space, 0) >= for_deletes + pending + size &&
            (has_pages(space, 0, pending, size) ||
             extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
@@ -158,9 +160,7 @@ bool vxc_space_is_limited_by_map(const struct vxc_space *space)
 
 uint64_t vxc_space_claimed(const struct vxc_space *space)
 {
-    return space->log + space->log_dropped < 2 * space->segment
-               ? 0
-               : claimed(space, primary_margin(space));
+    return space->log_is_one_file ? 0 : claimed(space, primary_margin(space));
 }
 
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space)

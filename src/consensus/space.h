@@ -18,10 +18,11 @@
 /* Bytes. */
 struct vxc_space {
     struct vxc_store_space state;
-    uint64_t segment;     /* size of a log segment */
+    uint64_t segment;     /* size of a log segment, once the log has grown */
     uint64_t log;         /* all segments, the spare included */
     uint64_t log_dropped; /* other segments, whose space becomes free when it is needed */
     bool log_can_shrink;  /* the next commit and sync will drop segments */
+    bool log_is_one_file; /* there was no space for its second segment */
 };
 
 /* What is admitted but not yet in the state file. */
@@ -41,7 +42,8 @@ enum vxc_space_verdict {
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
-/* The same for session state, which may use a quarter of the preallocated reserve. */
+/* The same for session state, which may use a quarter of the preallocated reserve, and whatever
+ * else the deletes of a small state cannot need. */
 enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size);

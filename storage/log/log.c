@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/volume.h"
 #include "storage/log/log_internal.h"
@@ -166,6 +167,7 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
         rv = vxc_error_set(err, VXC_ENOTFOUND, "%s: no Raft log found", log->path);
     }
     rv = rv != 0 ? rv : vxc_volume_check(log->folder, log->path, err);
+    rv = rv != 0 ? rv : log_growth_check_space(log, err);
     if (rv != 0) {
         return rv;
     }
@@ -251,6 +253,11 @@ static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_er
 
 /* ---- birth and death ---- */
 
+static uint64_t segment_size_of(uint64_t option, uint64_t otherwise)
+{
+    return vxc_max_u64(vxc_disk_round_up(option == 0 ? otherwise : option), 2 * VXC_LOG_BLOCK_SIZE);
+}
+
 static struct vxc_log *log_create(const char *path, const struct vxc_log_options *options)
 {
     struct vxc_log *log = vxc_calloc(1, sizeof *log);
@@ -262,15 +269,14 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
     log->base_pair.fd[0] = log->base_pair.fd[1] = -1;
     log->reader.fd = -1;
     log->read_only = options->read_only;
-    log->segment_size = vxc_disk_round_up(options->segment_size == 0 ? VXC_LOG_SEGMENT_SIZE
-                                                                     : options->segment_size);
-    if (log->segment_size < 2 * VXC_LOG_BLOCK_SIZE) {
-        log->segment_size = 2 * VXC_LOG_BLOCK_SIZE;
-    }
+    log->segment_size_max = segment_size_of(options->segment_size, VXC_LOG_SEGMENT_SIZE);
+    log->segment_size_first = vxc_min_u64(
+        segment_size_of(options->first_segment_size, log->segment_size_max), log->segment_size_max);
+    log->segment_size = log->pair_size = log->segment_size_first;
     log->unit_capacity = LOG_UNIT_CAPACITY_MIN;
     log->unit_target = LOG_UNIT_SIZE_TARGET;
-    if (log->unit_target > log->segment_size / LOG_UNITS_PER_SEGMENT_MIN) {
-        log->unit_target = (size_t)(log->segment_size / LOG_UNITS_PER_SEGMENT_MIN);
+    if (log->unit_target > log->segment_size_max / LOG_UNITS_PER_SEGMENT_MIN) {
+        log->unit_target = (size_t)(log->segment_size_max / LOG_UNITS_PER_SEGMENT_MIN);
     }
     log->path = vxc_strdup(path);
     if (log->path == NULL || pthread_mutex_init(&log->base_mutex, NULL) != 0) {
@@ -309,6 +315,7 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
     const struct log_segment *current = log_segment_current(log);
     int rv = 0;
 
+    log_growth_resume(log);
     if (current != NULL && log->record.head_segment < current->number) {
         struct vxc_log_base_record record = log->record;
 
@@ -501,23 +508,37 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     *stats = log->stats;
     stats->flush_us_recent = log_recent_us(log, vxc_clock_now_us());
     stats->segments = log->segment_count;
-    stats->segment_size = log->segment_size;
+    stats->segment_size = log->segment_size_max;
     for (size_t i = 0; i < log->segment_count; i++) {
         stats->bytes_on_disk += log->segments[i]->size;
     }
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
     } else if (log->spare.state == SPARE_PREPARING && !log->no_spare) {
-        stats->bytes_on_disk += log->prepare.size; /* allocated by the first step of the job */
+        /* The job allocates first, but will probably fail if the last one did. */
+        stats->bytes_on_disk +=
+            log->growth_retry_us == 0 ? log->prepare.size : log->prepare.size_before;
     }
     stats->io = log->device == NULL ? "none" : log->device->name;
     stats->no_space = log_segment_no_space(log);
     stats->lack = stats->no_space ? log->lack : 0;
 }
 
+static uint64_t position_of(const struct vxc_log *log, const struct vxc_log_place *place)
+{
+    return log->segments[place->segment - log->segments[0]->number]->start + place->offset;
+}
+
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
 {
-    return vxc_log_index_bytes_after(&log->index, log->segment_size, index);
+    const struct vxc_log_index *ix = &log->index;
+    const struct vxc_log_place *from = vxc_log_index_find(ix, index);
+
+    if (ix->place_count == 0) {
+        return 0;
+    }
+    return position_of(log, &ix->places[ix->place_count - 1]) -
+           position_of(log, from != NULL ? from : &ix->places[0]);
 }
 
 /* ---- the base moves ---- */

@@ -16,6 +16,9 @@
  * and never cut. What is damaged above it is a torn tail: it is cut, flushed and zeroed before open
  * returns.
  *
+ * A log can start with small segments. They grow when one fills quickly and on vxc_log_grow(), and
+ * never shrink. Without space for a larger one, the log continues with the files that it has.
+ *
  * Without space for the next segment append and flush give VXC_ENOSPC and may be tried again; one
  * spare segment is kept, so that the node can still vote and delete. A failed write or flush of
  * issued data ends the process (vxc_fatal), because its outcome is unknown.
@@ -42,7 +45,8 @@ struct vxc_log_options {
     enum vxc_log_io io;
     uint64_t cluster_id_lo, cluster_id_hi; /* 0,0 = not known yet; a foreign one is VXC_EFOREIGN */
     uint64_t node_id;
-    uint64_t segment_size; /* bytes; 0 = VXC_LOG_SEGMENT_SIZE; small in tests */
+    uint64_t segment_size;       /* bytes; 0 = VXC_LOG_SEGMENT_SIZE; small in tests */
+    uint64_t first_segment_size; /* bytes, from which they grow to that; 0 = they do not grow */
     bool read_only; /* offline tools: never writes, never cuts; torn tail is just not shown */
 };
 
@@ -159,10 +163,18 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
  * for that one, and then all that was appended is stuck: better append it later. */
 bool vxc_log_awaits_segment(struct vxc_log *log, size_t size);
 
+/* Starts to replace small segments with two that hold the largest entry. Never blocks. */
+void vxc_log_grow(struct vxc_log *log);
+/* Whether new segments still have the first size. */
+bool vxc_log_is_small(const struct vxc_log *log);
+
 struct vxc_log_space {
     uint64_t available; /* bytes for new entries; UINT64_MAX unless the log has run out of space */
     uint64_t reserve;   /* bytes of those to keep for entries that free space */
     bool can_recycle;   /* only a spare is missing, and an older segment can become one */
+    /* Bytes of the largest entry that is sure to find a segment on a full disk; 0 = any. */
+    uint64_t entry_max;
+    bool can_grow; /* that limit may rise: the last attempt has not just failed */
 };
 struct vxc_log_space vxc_log_space(const struct vxc_log *log);
 
@@ -171,7 +183,7 @@ struct vxc_log_stats {
     uint64_t bytes_on_disk;   /* of all segments */
     uint64_t bytes_dropped;   /* of others, which wait to be recycled or removed */
     uint64_t segments;
-    uint64_t segment_size;   /* bytes of a new one */
+    uint64_t segment_size;   /* bytes of a new one, once they have grown */
     uint64_t units_total;    /* issued since open */
     uint64_t recycled_total; /* segments, since open */
     uint64_t flush_us_last;  /* issue → durable of the last unit */

@@ -140,17 +140,3 @@ const struct vxc_log_place *vxc_log_index_find(const struct vxc_log_index *ix, u
 
     return count == 0 ? NULL : &ix->places[count - 1];
 }
-
-uint64_t vxc_log_index_bytes_after(const struct vxc_log_index *ix, uint64_t segment_size,
-                                   uint64_t index)
-{
-    const struct vxc_log_place *from = vxc_log_index_find(ix, index);
-    const struct vxc_log_place *last;
-
-    if (ix->place_count == 0) {
-        return 0;
-    }
-    from = from == NULL ? &ix->places[0] : from;
-    last = &ix->places[ix->place_count - 1];
-    return (last->segment - from->segment) * segment_size + last->offset - from->offset;
-}

@@ -6,6 +6,7 @@
  *   log_write.c    append → issue → durable; truncation, markers
  *   log_segment.c  where units go: the current segment and its rotation
  *   log_spare.c    the next segment: a new file or a recycled one
+ *   log_growth.c   the size of that segment
  *   log_read.c     entries back from disk
  *   log_prefetch.c the same in the background
  *   log_invariant.c what holds between calls
@@ -33,6 +34,8 @@ enum {
     LOG_POOL_CLASSES = 12,                /* buffers of 16 KiB · 2^n, n below this: to 32 MiB */
     LOG_POOL_BYTES_MAX = 8 * 1024 * 1024, /* bytes of unused buffers kept for reuse */
     LOG_SPACE_RETRY_MS = 100,             /* after "no space", ask the file system again */
+    LOG_GROWTH_RETRY_MS = 1000,           /* the same for a larger spare */
+    LOG_GROWTH_FACTOR = 4,                /* from one segment size to the next */
     LOG_READ_WINDOW = 256 * 1024,         /* bytes read at once; more for a larger unit */
     LOG_READ_KEEP = 1024 * 1024,          /* bytes; a larger read buffer is given back */
     LOG_SCAN_WINDOW = 4 * 1024 * 1024,    /* bytes read at once by recovery */
@@ -46,6 +49,7 @@ struct log_segment {
     uint64_t first_index; /* of its first live entry; lowered by truncation */
     uint32_t first_chain; /* CRC of the record before that one */
     uint64_t first_sequence;
+    uint64_t start;  /* bytes used in the segments before it, from an arbitrary origin */
     uint64_t offset; /* where the next unit goes */
     int fd;          /* open for writing; -1 once it is full and durable */
     bool active;     /* its name is durable: units may be written to it */
@@ -92,7 +96,10 @@ struct prepare_job {
     struct vxc_log_job job;
     int folder;
     int open_flags;
-    uint64_t size;
+    uint64_t size;               /* bytes that are wanted */
+    uint64_t size_min, size_max; /* of a file that is worth keeping */
+    uint64_t size_needed;        /* by a unit that waits; a smaller spare is a failure */
+    uint64_t size_before;        /* of the previous spare; 0 = none */
     uint64_t log_id, first_segment;
     struct log_segment *source; /* owned; the dropped segment to recycle, or NULL */
     struct log_spare made;      /* result */
@@ -121,7 +128,7 @@ struct vxc_log {
     struct vxc_log_keeper *keeper;
     /* settings */
     bool read_only;
-    uint64_t segment_size;
+    uint64_t segment_size_first, segment_size_max;
     struct vxc_log_identity identity;
     /* the base; `base_mutex` guards record and pair, which the keeper updates too */
     pthread_mutex_t base_mutex;
@@ -154,6 +161,12 @@ struct vxc_log {
     size_t pool_bytes;
     size_t unit_target;   /* bytes; a unit of several entries is closed here */
     size_t unit_capacity; /* of the next unit, by what the last ones took */
+    /* segment sizes, in bytes; none of them ever decreases */
+    uint64_t segment_size;    /* of a new one */
+    uint64_t required_size;   /* a smaller current segment is left as soon as the spare has it */
+    uint64_t pair_size;       /* two files have at least this size, and take turns on a full disk */
+    uint64_t filling_us;      /* since when the current segment is written; 0 = unknown */
+    uint64_t growth_retry_us; /* 0, or the spare is too small for lack of space until then */
     /* housekeeping */
     struct log_spare spare;
     struct prepare_job prepare;
@@ -165,7 +178,7 @@ struct vxc_log {
     bool no_blocks;    /* units were refused: the file system writes elsewhere than it reserved */
     int lack;          /* what the last try that failed had none of: VXC_ENOSPC, VXC_ENOMEM */
     uint64_t retry_us; /* then the next try is at this time */
-    uint64_t wanted_size; /* of the spare, when a unit needs more than segment_size */
+    uint64_t wanted_size; /* of the spare, when a unit needs more than it has */
     struct log_reader reader;
     struct log_prefetch *prefetch; /* NULL while nothing is prefetched */
     /* idle */
@@ -230,8 +243,20 @@ void log_job_submit(struct vxc_log *log, struct vxc_log_job *job);
  * which. */
 bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what);
 
+/* ---- log_growth.c ---- */
+/* VXC_ENOSPC if a new log could not even grow to one segment of the full size. */
+int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err);
+/* Continues with the sizes of the recovered segments. */
+void log_growth_resume(struct vxc_log *log);
+/* The spare, of this size, replaces the current segment. */
+void log_growth_on_rotation(struct vxc_log *log, uint64_t size);
+/* The spare has become ready. */
+void log_growth_on_spare(struct vxc_log *log);
+bool log_growth_may_try(const struct vxc_log *log);
+
 /* ---- log_spare.c ---- */
-/* Starts to prepare a spare if there is none, or if a dropped segment can replace a new file. */
+/* Starts to prepare a spare if there is none, if it is too small, or if a dropped segment is a
+ * better one. */
 void log_spare_upkeep(struct vxc_log *log);
 /* Prepares the spare on the calling thread. */
 int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);

@@ -131,6 +131,7 @@ static void activate_start(struct vxc_log *log, struct log_segment *segment)
 
 struct log_segment *log_segment_add(struct vxc_log *log)
 {
+    const struct log_segment *previous = log_segment_current(log);
     struct log_segment *segment;
 
     if (log->segment_count == log->segment_capacity) {
@@ -147,6 +148,7 @@ struct log_segment *log_segment_add(struct vxc_log *log)
     if (segment != NULL) {
         segment->log = log;
         segment->fd = -1;
+        segment->start = previous == NULL ? 0 : previous->start + previous->offset;
         log->segments[log->segment_count++] = segment;
     }
     return segment;
@@ -166,6 +168,7 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
         log_spare_close(log); /* upkeep makes a larger one */
         return false;
     }
+    log_growth_on_rotation(log, log->spare.size);
     segment = log_segment_add(log);
     log->no_segment = segment == NULL;
     if (segment == NULL) {
@@ -247,7 +250,7 @@ bool log_segment_is_full(const struct vxc_log *log, uint64_t more)
 /* What makes room has its place even when there is no further segment. */
 static uint64_t reserve(const struct vxc_log *log)
 {
-    return vxc_min_u64(VXC_LOG_RESERVE, log->segment_size / 16);
+    return vxc_min_u64(VXC_LOG_RESERVE, log->segment_size_max / 16);
 }
 
 struct vxc_log_space vxc_log_space(const struct vxc_log *log)
@@ -255,6 +258,10 @@ struct vxc_log_space vxc_log_space(const struct vxc_log *log)
     struct vxc_log_space space = {.available = UINT64_MAX, .reserve = reserve(log)};
     struct outlook o;
 
+    if (log->pair_size < vxc_min_u64(VXC_LOG_SEGMENT_SIZE_MIN, log->segment_size_max)) {
+        space.entry_max = log->pair_size - 2 * VXC_LOG_BLOCK_SIZE; /* less all headers */
+        space.can_grow = !log_segment_no_space(log) && log_growth_may_try(log);
+    }
     if (!log_segment_no_space(log)) {
         return space;
     }
@@ -282,13 +289,33 @@ bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
     return !log_segment_no_space(log) && log->spare.state != SPARE_READY;
 }
 
+/* A unit that waits for its place starts the next segment. */
+static void leave_small_segment(struct vxc_log *log)
+{
+    const struct log_segment *current = log_segment_current(log);
+
+    if (current == NULL || current->size >= log->required_size ||
+        log->spare.size < log->required_size) {
+        return;
+    }
+    if (log->units_issued < log->units_end) {
+        const struct log_unit *unit = log_unit_at(log, log->units_issued);
+
+        (void)rotate(log, 0, unit->first_index, unit->prev_term, unit->prev_chain);
+    } else {
+        (void)rotate(log, 0, log->last_index + 1, log->last_term, log->last_chain);
+    }
+}
+
 void log_segment_upkeep(struct vxc_log *log)
 {
-    struct log_segment *current = log_segment_current(log);
+    struct log_segment *current;
 
     if (log_segment_no_space(log) && vxc_clock_now_us() < log->retry_us) {
         return;
     }
+    leave_small_segment(log);
+    current = log_segment_current(log);
     if (current != NULL && !current->active && !current->activating) {
         activate_start(log, current);
     }

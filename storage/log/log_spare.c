@@ -8,6 +8,8 @@
  * A dropped segment keeps its name until it is renamed to "spare", so the next open removes it
  * after a crash. A new file is created only if none is waiting, so recycling never raises the peak
  * size of the log, and two files keep it working while another program takes all free space.
+ *
+ * A file that is smaller than the wanted size is extended, or used as it is if that fails.
  */
 #include "storage/log/log_internal.h"
 
@@ -39,7 +41,7 @@ static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
 
 /* Keeps the contents of a dropped segment and erases anything else: releases that write units
  * before the rename can leave some with the number of the next segment. */
-static int inspect(const struct prepare_job *p, struct log_spare *made)
+static int inspect(const struct prepare_job *p, struct log_spare *made, uint64_t size)
 {
     uint8_t *bytes = vxc_disk_memory(LOG_READ_WINDOW);
     uint64_t at;
@@ -49,44 +51,65 @@ static int inspect(const struct prepare_job *p, struct log_spare *made)
         return VXC_ENOMEM;
     }
     made->recycled = was_dropped(p, made->fd, bytes);
-    at = made->recycled ? p->size : vxc_disk_next_data(made->fd, 0, p->size);
-    while (rv == 0 && at < p->size) {
-        const size_t part = (size_t)vxc_min_u64(p->size - at, LOG_READ_WINDOW);
+    at = made->recycled ? size : vxc_disk_next_data(made->fd, 0, size);
+    while (rv == 0 && at < size) {
+        const size_t part = (size_t)vxc_min_u64(size - at, LOG_READ_WINDOW);
 
         rv = vxc_disk_read(made->fd, at, bytes, part);
         if (rv == 0 && !vxc_disk_is_zero(bytes, part)) {
             rv = vxc_disk_zero(made->fd, at, at + part);
         }
-        at = vxc_disk_next_data(made->fd, at + part, p->size);
+        at = vxc_disk_next_data(made->fd, at + part, size);
     }
     vxc_disk_memory_free(bytes);
     return rv;
 }
 
+/* Gives the file all blocks up to `size`. It already has that of `kept`. */
+static int allocate(struct log_spare *made, uint64_t kept, uint64_t size)
+{
+    const uint64_t written = made->recycled ? kept : 0;
+    bool reserved = true;
+    int rv = vxc_disk_allocate(made->fd, size, &reserved);
+
+    made->size = size;
+    if (written == size) {
+        return 0; /* a full XFS refuses to allocate even blocks that the file already has */
+    }
+    if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
+        rv = vxc_disk_zero(made->fd,
+                           vxc_disk_next_hole(made->fd, written, size) / VXC_LOG_BLOCK_SIZE *
+                               VXC_LOG_BLOCK_SIZE,
+                           size);
+    }
+    return rv == 0 && fsync(made->fd) != 0 ? vxc_error_from_errno(errno) : rv;
+}
+
 static int make(const struct prepare_job *p, struct log_spare *made)
 {
     struct stat st;
-    bool reserved = true;
+    uint64_t kept;
+    uint64_t fallback;
     int rv;
 
     if (fstat(made->fd, &st) != 0) {
         return vxc_error_from_errno(errno);
     }
-    rv = (uint64_t)st.st_size == p->size ? inspect(p, made) : vxc_disk_empty(made->fd);
+    kept = (uint64_t)st.st_size;
+    if (kept < p->size_min || kept > p->size_max || kept % VXC_LOG_BLOCK_SIZE != 0) {
+        kept = 0;
+    }
+    rv = kept != 0 ? inspect(p, made, kept) : vxc_disk_empty(made->fd);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_disk_allocate(made->fd, p->size, &reserved);
-    if (made->recycled) {
-        return 0; /* a full XFS refuses to allocate even blocks that the file already has */
+    rv = allocate(made, kept, vxc_max_u64(kept, p->size));
+    fallback = vxc_max_u64(kept, p->size_min);
+    if (rv != VXC_ENOSPC || fallback >= p->size) {
+        return rv;
     }
-    if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
-        rv = vxc_disk_zero(made->fd,
-                           vxc_disk_next_hole(made->fd, 0, p->size) / VXC_LOG_BLOCK_SIZE *
-                               VXC_LOG_BLOCK_SIZE,
-                           p->size);
-    }
-    return rv == 0 && fsync(made->fd) != 0 ? vxc_error_from_errno(errno) : rv;
+    return ftruncate(made->fd, (off_t)kept) == 0 ? allocate(made, kept, fallback)
+                                                 : vxc_error_from_errno(errno);
 }
 
 /* Whether another process, such as vxc dump, is reading the segment. */
@@ -106,7 +129,7 @@ static bool is_read(int folder, const char *name)
 static void prepare_run(struct vxc_log_job *job)
 {
     struct prepare_job *p = (struct prepare_job *)job;
-    struct log_spare made = {.state = SPARE_READY, .fd = -1, .size = p->size};
+    struct log_spare made = {.state = SPARE_READY, .fd = -1};
 
     if (p->source != NULL &&
         (is_read(p->folder, p->source->name) ||
@@ -118,7 +141,10 @@ static void prepare_run(struct vxc_log_job *job)
         job->rv = make(p, &made);
     }
     p->errnum = errno;
-    if (job->rv == 0) {
+    if (job->rv == 0 && made.size < p->size_needed) {
+        (void)close(made.fd); /* the file stays for the next attempt */
+        job->rv = VXC_ENOSPC;
+    } else if (job->rv == 0) {
         p->made = made;
     } else if (made.fd >= 0) {
         (void)close(made.fd);
@@ -162,7 +188,8 @@ void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
         (void)close(segment->fd); /* its contents are no longer needed */
     }
     log->stats.bytes_dropped += segment->size;
-    if (segment->size != log->segment_size || !segment->active) {
+    if (segment->size < log->pair_size || segment->size > log->segment_size_max ||
+        !segment->active) {
         unlink_start(log, segment);
         return;
     }
@@ -175,8 +202,11 @@ void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
 /* Whether the next preparation would use a dropped segment. */
 static bool wants_dropped(const struct vxc_log *log)
 {
-    return log->wanted_size <= log->segment_size &&
-           (log->spare.state != SPARE_READY || !log->spare.recycled);
+    if (log->dropped == NULL || log->wanted_size > log->segment_size_max) {
+        return false;
+    }
+    return log->spare.state != SPARE_READY || log->dropped->size > log->spare.size ||
+           (log->dropped->size == log->spare.size && !log->spare.recycled);
 }
 
 uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms)
@@ -212,17 +242,23 @@ static void prepare_done(struct vxc_log_job *job)
     if (log_job_succeeded(log, job->rv, log->prepare.errnum, &log->no_spare,
                           "preparing a segment")) {
         log->spare = log->prepare.made;
+        log_growth_on_spare(log);
     }
 }
 
 static void prepare_init(struct vxc_log *log)
 {
-    log->prepare = (struct prepare_job){.job = {.run = prepare_run, .done = prepare_done},
-                                        .folder = log->folder,
-                                        .open_flags = log->device->open_flags,
-                                        .size = vxc_max_u64(log->segment_size, log->wanted_size),
-                                        .log_id = log->identity.log_id,
-                                        .first_segment = log->next_segment - log->segment_count};
+    log->prepare =
+        (struct prepare_job){.job = {.run = prepare_run, .done = prepare_done},
+                             .folder = log->folder,
+                             .open_flags = log->device->open_flags,
+                             .size = vxc_max_u64(log->segment_size, log->wanted_size),
+                             .size_min = log->pair_size,
+                             .size_max = vxc_max_u64(log->segment_size_max, log->wanted_size),
+                             .size_needed = log->wanted_size,
+                             .size_before = log->spare.size,
+                             .log_id = log->identity.log_id,
+                             .first_segment = log->next_segment - log->segment_count};
 }
 
 void log_spare_close(struct vxc_log *log)
@@ -235,9 +271,11 @@ void log_spare_close(struct vxc_log *log)
 
 void log_spare_upkeep(struct vxc_log *log)
 {
-    const bool recycles = log->dropped != NULL && wants_dropped(log);
+    const bool recycles = wants_dropped(log);
+    const bool grows = log->spare.size < log->segment_size && log_growth_may_try(log);
 
-    if (log->spare.state == SPARE_PREPARING || (log->spare.state == SPARE_READY && !recycles)) {
+    if (log->spare.state == SPARE_PREPARING ||
+        (log->spare.state == SPARE_READY && !recycles && !grows)) {
         return;
     }
     log_spare_close(log);
@@ -245,7 +283,7 @@ void log_spare_upkeep(struct vxc_log *log)
     if (recycles) {
         log->prepare.source = log->dropped;
         log->dropped = log->dropped->older;
-        log->stats.bytes_dropped -= log->segment_size;
+        log->stats.bytes_dropped -= log->prepare.source->size;
         log->stats.recycled_total++;
     }
     log->spare.state = SPARE_PREPARING;
@@ -264,6 +302,7 @@ int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err)
                              log->path, (unsigned long long)p->size, strerror(p->errnum));
     }
     log->spare = p->made;
+    log_growth_on_spare(log);
     return 0;
 }
 

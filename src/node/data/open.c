@@ -59,6 +59,7 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
     const struct vxc_capacity disk = vxc_capacity_of(n->identity.path);
     const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
+                                              .first_reserve_bytes = VXC_STATE_RESERVE_FIRST,
                                               .buffer_bytes_max = n->budget.commit,
                                               .synchronous = n->options.apply_each,
                                               .compacts = verify, /* not while clients wait */
@@ -102,6 +103,7 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_log_options options = {
         .node_id = n->options.node_id,
+        .first_segment_size = VXC_LOG_SEGMENT_SIZE_FIRST,
         .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->identity.path))};
     char path[1200];
     int rv = 0;

@@ -329,6 +329,56 @@ def the_log_reuses_its_segments_beside_another_program():
             until(lambda: send(node, "map_remove_if", [absent]) == [None], what="the log stays full")
 
 
+def leave_space(node, mib):
+    take_all_space(node)
+    for number in range(10):
+        os.unlink(os.path.join(node.data, f"foreign{number}"))
+    foreign = os.path.join(node.data, "foreign")
+    os.truncate(foreign, os.path.getsize(foreign) - (mib << 20))
+
+
+@check
+def a_small_node_keeps_working_wherever_another_program_stops_its_growth():
+    for left_mib in (0, 3, 19, 23):  # for no file, a small one, one large one, and both sizes
+        with single(f"growth{left_mib}", 256) as node:
+            keys = [b"%03d" % number for number in range(600)]
+            assert not any(send(node, "map_put", ({"map": "m", "key": key, "value": bytes(400)} for key in keys)))
+            await_commit(node)
+            assert node.status()["log"]["bytes"] == 4 << 20
+            leave_space(node, left_mib)
+            oversized = {"map": "m", "key": "absent", "expected": bytes(VALUE_SIZE_MAX)}
+            [error] = send(node, "map_remove_if", [oversized])
+            assert error is None or error.code == wire.NO_SPACE, error
+            take_all_space(node)
+            with application(node) as connection:
+                assert register_until_rejected(connection) > 2 << 20
+            for stop in (node.kill, node.stop):
+                for _ in range(25):  # more than the largest of its segments
+                    ask(node, "map_remove_if", map="m", key="absent", expected=bytes(1_000_000))
+                    take_all_space(node)
+                remove(node, [keys.pop() for _ in range(300)])
+                await_commit(node)
+                stop()
+                take_all_space(node)
+                node.start()
+            assert vxc(node.endpoint, "map", "size", "m").stdout.strip() == "0"
+
+
+@check
+def new_followers_on_full_disks_store_the_largest_delete():
+    with cluster(256, 256, 256) as members:
+        ask(members[0], "map_put", map="m", key="k", value="v")
+        for member in members:
+            until(lambda member=member: member.status()["log"]["bytes"] >= 40 << 20)
+            until(lambda member=member: len(os.listdir(member.data + "/log")) == 5)  # with the second large file
+            take_all_space(member)
+        for _ in range(4):
+            until(lambda: send(members[0], "map_remove_if",
+                               [{"map": "m", "key": "k", "expected": bytes(VALUE_SIZE_MAX)}]) == [None])
+        remove(members[0], [b"k"])
+        await_members(members)
+
+
 @check
 def a_paused_reader_only_delays_the_recovery():
     with single("reader") as node:

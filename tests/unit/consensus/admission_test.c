@@ -21,8 +21,8 @@ static const struct vxc_space full_disk = {
 static enum vxc_admission decide(const struct vxc_admission_facts *facts,
                                  enum vxc_write_class write_class)
 {
-    return vxc_admission_decide(facts,
-                                &(struct vxc_admission_request){write_class, SIZE, SIZE, SIZE});
+    return vxc_admission_decide(
+        facts, &(struct vxc_admission_request){write_class, SIZE, SIZE, SIZE, SIZE});
 }
 
 static void each_class_leaves_its_part_of_the_log_reserve(void **state)
@@ -54,6 +54,23 @@ static void every_class_waits_for_a_truncation(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_MEMORY);
 }
 
+static void a_write_that_exceeds_the_segments_waits_for_larger_ones(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.log.entry_max = SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
+    facts.log.entry_max--;
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_REJECT_DISK_FULL);
+    facts.truncation_frees_log = true;
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_WAIT_LOG_TRUNCATION);
+    facts.log.can_grow = true;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_LOG_GROWTH);
+    facts.disk = &full_disk;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_DISK_FULL);
+}
+
 static void a_full_disk_stops_only_growth(void **state)
 {
     struct vxc_admission_facts facts = healthy;
@@ -75,7 +92,7 @@ static void session_state_uses_a_quarter_of_the_preallocated_reserve(void **stat
 
     (void)state;
     facts.disk = &disk;
-    disk.state.preallocated = VXC_STATE_RESERVE_MIN;
+    disk.state.preallocated = disk.state.live = VXC_STATE_RESERVE_MIN;
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_DISK_FULL);
     assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
     facts.backlog.row_bytes = VXC_STATE_RESERVE_MIN / 4;
@@ -161,6 +178,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_class_leaves_its_part_of_the_log_reserve),
         cmocka_unit_test(every_class_waits_for_a_truncation),
+        cmocka_unit_test(a_write_that_exceeds_the_segments_waits_for_larger_ones),
         cmocka_unit_test(a_full_disk_stops_only_growth),
         cmocka_unit_test(session_state_uses_a_quarter_of_the_preallocated_reserve),
         cmocka_unit_test(session_state_has_an_allowance_beyond_full_followers_and_the_quota),

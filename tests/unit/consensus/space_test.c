@@ -178,6 +178,7 @@ static void a_log_without_a_spare_does_not_delay_a_compaction(void **state)
     (void)state;
     assert_int_equal(vxc_space_claimed(&space), space.state.disk_free - VXC_DISK_HYSTERESIS_BYTES);
     space.log = space.segment;
+    space.log_is_one_file = true;
     assert_int_equal(vxc_space_claimed(&space), 0);
 }
 

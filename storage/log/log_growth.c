@@ -1,0 +1,90 @@
+/* The size of the next segment.
+ *
+ * On a full disk the log works by recycling two files, so the smaller of them (pair_size) limits the
+ * entries that it can promise to store. vxc_log_grow() therefore replaces both the spare and the
+ * current segment. A quickly filled segment enlarges only the following ones.
+ */
+#include "storage/log/log_internal.h"
+
+#include "base/clock.h"
+#include "base/order.h"
+#include "storage/disk/capacity.h"
+
+#include <inttypes.h>
+
+static void raise_size(const struct vxc_log *log, uint64_t *size, uint64_t wanted)
+{
+    *size = vxc_max_u64(*size, vxc_min_u64(wanted, log->segment_size_max));
+}
+
+int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(log->path);
+
+    if (!vxc_log_is_small(log) || disk.total == 0 || disk.free >= log->segment_size_max) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_ENOSPC,
+                         "%s: not enough disk space for a Raft log: a segment needs %" PRIu64
+                         " MiB, and %" PRIu64 " MiB are free; free space or use a larger disk",
+                         log->path, log->segment_size_max / VXC_MIB, disk.free / VXC_MIB);
+}
+
+void log_growth_resume(struct vxc_log *log)
+{
+    const struct log_segment *current = log_segment_current(log);
+
+    if (current == NULL) {
+        return;
+    }
+    raise_size(log, &log->segment_size, current->size);
+    if (log->segment_count > 1) {
+        raise_size(log, &log->pair_size,
+                   vxc_min_u64(current->size, log->segments[log->segment_count - 2]->size));
+    }
+    log->filling_us = current->offset < current->size / 2 ? vxc_clock_now_us() : 0;
+}
+
+void log_growth_on_rotation(struct vxc_log *log, uint64_t size)
+{
+    const struct log_segment *current = log_segment_current(log);
+    const uint64_t now_us = vxc_clock_now_us();
+
+    if (current != NULL && current->size >= log->required_size && log->filling_us != 0 &&
+        now_us - log->filling_us < VXC_LOG_SEGMENT_FILL_MS * 1000ull) {
+        raise_size(log, &log->segment_size, LOG_GROWTH_FACTOR * vxc_max_u64(current->size, size));
+    }
+    log->filling_us = now_us;
+}
+
+void log_growth_on_spare(struct vxc_log *log)
+{
+    const struct log_segment *current = log_segment_current(log);
+
+    raise_size(log, &log->segment_size, log->spare.size); /* that of an earlier run */
+    if (current != NULL) {
+        raise_size(log, &log->pair_size, vxc_min_u64(current->size, log->spare.size));
+    }
+    log->growth_retry_us =
+        log->spare.size < log->prepare.size ? vxc_clock_now_us() + LOG_GROWTH_RETRY_MS * 1000 : 0;
+}
+
+bool log_growth_may_try(const struct vxc_log *log)
+{
+    return log->growth_retry_us == 0 || vxc_clock_now_us() >= log->growth_retry_us;
+}
+
+void vxc_log_grow(struct vxc_log *log)
+{
+    raise_size(log, &log->required_size, VXC_LOG_SEGMENT_SIZE_MIN);
+    raise_size(log, &log->segment_size, log->required_size);
+    if (log->pair_size < log->required_size) {
+        log_segment_upkeep(log);
+    }
+}
+
+bool vxc_log_is_small(const struct vxc_log *log)
+{
+    return log->segment_size == log->segment_size_first &&
+           log->segment_size < log->segment_size_max;
+}
