@@ -16,8 +16,9 @@ def check(ctx: Any, names: list[str]) -> None:
         programs += ["test-programs/%s_load" % peer for peer in ("etcd", "zookeeper") if peer in ctx.peers]
     for name in programs:
         ctx.program(name)
-    if "sites" in names and os.geteuid() != 0:
-        raise BenchError("the section sites needs network namespaces: run it as root")
+    for name in ("sites", "idle"):
+        if name in names and os.geteuid() != 0:
+            raise BenchError("the section %s needs network namespaces: run it as root" % name)
     if {"vertx", "traffic", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
     if "static" in names:

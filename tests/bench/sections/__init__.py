@@ -10,12 +10,12 @@ A section that appears in docs/reference/performance.md also has
     PEERS             the peers that the summary needs, if any
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, profile,
-               cluster, slow_backup, failover, crowd, capacity, catch_up, sites, vertx, traffic, watched, growth,
+               cluster, slow_backup, failover, crowd, capacity, catch_up, sites, idle, vertx, traffic, watched, growth,
                static, portable)
 
 BY_NODES = {
     1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, profile],
-    3: [cluster, slow_backup, failover, crowd, capacity, catch_up, sites],
+    3: [cluster, slow_backup, failover, crowd, capacity, catch_up, sites, idle],
 }
 # These need a Maven build or the static programs, so they run only with --only or --all.
 APART = [vertx, traffic, growth, static, portable]
