@@ -81,13 +81,23 @@ def free_port():
     return free_ports(1)[0]
 
 
+def proc_field(path: str, name: str) -> int:
+    """A number in a file below /proc that has lines of "name: value"."""
+    with open("/proc/" + path, encoding="ascii") as file:
+        for line in file:
+            if line.startswith(name + ":"):
+                return int(line.split()[1])
+    raise BenchError("/proc/%s has no %s" % (path, name))
+
+
 def status_bytes(pid, field):
     """A memory figure of /proc/PID/status."""
-    with open("/proc/%d/status" % pid, encoding="ascii") as status:
-        for line in status:
-            if line.startswith(field):
-                return int(line.split()[1]) * 1024
-    raise BenchError("process %d has no %s" % (pid, field))
+    return proc_field("%d/status" % pid, field) * 1024
+
+
+def written_bytes(pid: int) -> int:
+    """Sent to the disk by all threads of a process so far."""
+    return proc_field("%d/io" % pid, "write_bytes")
 
 
 def anonymous_bytes(pid):

@@ -8,7 +8,7 @@ from typing import Any
 import figures
 from applications import Fleet
 from clusters import VxcdCluster
-from programs import BenchError, Vxcd, anonymous_bytes, loop_cpu_ns, quiesce
+from programs import BenchError, Vxcd, anonymous_bytes, loop_cpu_ns, quiesce, written_bytes
 
 NAME, TITLE = "capacity", "Cost of writes and sessions"
 KEYS, VALUE_SIZE, SECONDS = 100_000, 256, 10
@@ -18,17 +18,12 @@ PING_INTERVAL_S = 1.25  # an eighth of the cluster manager's session timeout
 PING_ROUNDS = 5
 
 
-def _written_bytes(pid: int) -> int:
-    with open("/proc/%d/io" % pid, encoding="ascii") as file:
-        return next(int(line.split()[1]) for line in file if line.startswith("write_bytes"))
-
-
 @contextlib.contextmanager
 def _cost(node: Vxcd) -> Iterator[dict[str, float]]:
     """Yields a dict that has the totals when the block ends."""
     def totals() -> dict[str, float]:
         return {"loop_us": loop_cpu_ns(node.pid) / 1e3, "cpu_us": node.cpu_seconds() * 1e6,
-                "written_bytes": _written_bytes(node.pid)}
+                "written_bytes": written_bytes(node.pid)}
     before = totals()
     found: dict[str, float] = {}
     yield found

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import figures
-from programs import cpu_seconds, output_of, spawn, until
+from programs import cpu_seconds, output_of, proc_field, spawn, until, written_bytes
 
 NAME, TITLE = "idle", "Cost at rest"
 SETTLE_SECONDS = 15  # the first ticks of a term are more frequent, and discovery asks each member again
@@ -85,16 +85,11 @@ class _Cluster:
         return int(values[names.index("PassiveOpens")])
 
 
-def _field(path: Path, name: str) -> int:
-    return next(int(line.split()[1]) for line in path.read_text(encoding="ascii").splitlines()
-                if line.startswith(name + ":"))
-
-
 def _counters(pid: int) -> tuple[float, float, float]:
     """Bytes sent to the disk, CPU seconds and wake-ups."""
-    process = Path("/proc/%d" % pid)
-    return (_field(process / "io", "write_bytes"), cpu_seconds(pid),
-            sum(_field(task / "status", "voluntary_ctxt_switches") for task in (process / "task").iterdir()))
+    return (written_bytes(pid), cpu_seconds(pid),
+            sum(proc_field("%d/task/%s/status" % (pid, task.name), "voluntary_ctxt_switches")
+                for task in Path("/proc/%d/task" % pid).iterdir()))
 
 
 def measure(ctx: Any) -> Results:
