@@ -17,7 +17,7 @@ final class ServerPool {
     /** The JUnit configuration parameter that limits the servers. The prefix "vxc." is the cluster manager's. */
     static final String SERVERS_MAX = "io.bop.vxc.junit5.maxServers";
 
-    /** The default limit is the number of processors, within these bounds: a server needs about 160 MiB of disk. */
+    /** The default limit is the number of processors, within these bounds: a server needs up to 160 MiB of disk. */
     private static final int DEFAULT_SERVERS_MIN = 2;
     private static final int DEFAULT_SERVERS_MAX = 8;
 
