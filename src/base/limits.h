@@ -130,7 +130,7 @@
 #define VXC_LOG_SEGMENT_SIZE_MIN (20u * VXC_MIB)
 /* bytes of the segments of a new log: an entry of the target size fits, and so does the reserve */
 #define VXC_LOG_SEGMENT_SIZE_FIRST (2u * VXC_MIB)
-/* A segment that fills in less time is followed by larger ones, because a rotation costs flushes. */
+/* A segment that fills in less time is followed by larger ones: a rotation costs flushes. */
 #define VXC_LOG_SEGMENT_FILL_MS 60000u
 /* bytes of the last segment that are kept for removals: 192 entries of them, and 64 elections */
 #define VXC_LOG_RESERVE      (1u * VXC_MIB)

@@ -41,7 +41,7 @@
 enum {
     VXC_FREEZE_MANY_ROWS = 10000, /* more than one client changes that waits for each answer */
     VXC_FREEZE_TRICKLE_MS = 1500, /* dump tools see a value at most this and one commit later */
-    /* the same under load: the time to rewrite the changed pages at this rate, within these bounds */
+    /* the same under load: the time to rewrite the changed pages at this rate, within bounds */
     VXC_FREEZE_BYTES_PER_S = 64 * 1024 * 1024,
     VXC_FREEZE_LOADED_MS_MIN = 5000,
     VXC_FREEZE_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */

@@ -113,8 +113,8 @@ void vxc_log_sync(struct vxc_log *log);
  * called again, UINT64_MAX for not at all. */
 uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
 
-/* Declares that the silent loss of this entry would be harmless. If only that entry lacks a record of
- * its durability, vxc_log_idle() writes no marker for it. */
+/* Declares that the silent loss of this entry would be harmless. If only that entry lacks a record
+ * of its durability, vxc_log_idle() writes no marker for it. */
 void vxc_log_omit_marker(struct vxc_log *log, uint64_t index);
 
 /* Entry by index: from memory while unreleased, else read back and checked.

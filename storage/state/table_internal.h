@@ -1,6 +1,6 @@
 /* Inside the table: what its parts share. table_row.c owns rows, table_index.c their hash index,
- * table_batch.c the rows of one freeze, table_view.c their order, table_scan.c the merge, table.c the
- * rest. Nobody else includes this. Rows, the index and views use packed keys.
+ * table_batch.c the rows of one freeze, table_view.c their order, table_scan.c the merge, table.c
+ * the rest. Nobody else includes this. Rows, the index and views use packed keys.
  *
  * States of a resident row, told by its epoch, which is the number of the batch that holds its last
  * change (0 = clean):

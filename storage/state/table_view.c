@@ -1,9 +1,9 @@
 /* The modified rows of one database and batch, in key order.
  *
- * A write only appends its row to a list. A scan moves the listed rows into a skip list, so frequent
- * scans stay cheap. If no scan comes for VXC_VIEW_RUN_ROWS rows, they are sorted into a run, which
- * costs a tenth as much. Neither a write nor a scan therefore sorts more than that many rows; sorting
- * a whole batch could block the event loop for an election timeout. */
+ * A write only appends its row to a list. A scan moves the listed rows into a skip list, so that
+ * frequent scans stay cheap. If no scan comes for VXC_VIEW_RUN_ROWS rows, they are sorted into a
+ * run, which costs less. Neither a write nor a scan therefore sorts more than that many rows;
+ * sorting a whole batch could block the event loop for an election timeout. */
 #include "storage/state/table_internal.h"
 
 #include "base/memory.h"

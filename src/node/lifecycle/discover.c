@@ -64,7 +64,7 @@ static void request(void *data, struct vxc_discovery_request *out)
 /* ---- answers that need no new connection ---- */
 
 /* An idle connection stays open for a while after the other machine has failed. The primary notices
- * that within an election timeout, so a follower relies on its connections only while it has one. */
+ * that within an election timeout, so a follower trusts its connections only while it has one. */
 static void note_primary(struct vxc_node *n)
 {
     struct vxc_known_answers *known = &n->known_answers;

@@ -509,7 +509,7 @@ static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
     world_destroy(&world);
 }
 
-/* The age in ms at which a continuous load is committed, if it has changed so many bytes of pages. */
+/* The age in ms at which a continuous load is committed if it changes so many bytes of pages. */
 static uint64_t commit_age_under_load(uint64_t changed_bytes)
 {
     enum { STEP_MS = VXC_FREEZE_IDLE_MS / 2 };

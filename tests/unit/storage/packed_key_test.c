@@ -32,7 +32,7 @@ static struct vxc_slice key_at(size_t at, struct vxc_row_key *key)
 static void every_key_unpacks(void **state)
 {
     (void)state;
-    for (int db = 0; db < VXC_DB_COUNT; db++) {
+    for (enum vxc_database db = 0; db < VXC_DB_COUNT; db++) {
         for (size_t at = 0; at < KEYS; at++) {
             struct vxc_row_key plain, unpacked;
             struct vxc_packed_key buffer;
