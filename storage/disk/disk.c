@@ -212,8 +212,7 @@ uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size)
     return (uint64_t)at < size ? (uint64_t)at : size;
 }
 
-/* Does the file have all of its blocks? */
-static bool is_filled(int fd, uint64_t size)
+bool vxc_disk_is_filled(int fd, uint64_t size)
 {
     struct stat st;
 
@@ -233,7 +232,7 @@ uint64_t vxc_disk_next_hole(int fd, uint64_t from, uint64_t size)
     }
     /* File systems that know nothing of holes (NFS before 4.2, 9p, many of FUSE) say so of any
      * file. */
-    return is_filled(fd, size) ? size : from;
+    return vxc_disk_is_filled(fd, size) ? size : from;
 }
 
 bool vxc_disk_is_zero(const void *data, size_t size)

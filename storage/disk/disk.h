@@ -56,6 +56,8 @@ uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size);
 /* Next byte at or after `from` that lies in a hole (never written), or may; `size` when there is
  * none. */
 uint64_t vxc_disk_next_hole(int fd, uint64_t from, uint64_t size);
+/* Whether a file of this size has all of its blocks. */
+bool vxc_disk_is_filled(int fd, uint64_t size);
 
 bool vxc_disk_is_zero(const void *data, size_t size);
 

@@ -76,6 +76,9 @@ static int allocate(struct log_spare *made, uint64_t kept, uint64_t size)
     if (written == size) {
         return 0; /* a full XFS refuses to allocate even blocks that the file already has */
     }
+    if (rv == VXC_ENOSPC && kept == size && vxc_disk_is_filled(made->fd, size)) {
+        rv = 0; /* the same for an unused spare */
+    }
     if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
         rv = vxc_disk_zero(made->fd,
                            vxc_disk_next_hole(made->fd, written, size) / VXC_LOG_BLOCK_SIZE *

@@ -26,6 +26,7 @@ static struct {
 } f;
 static _Atomic uint64_t skipped_us;
 static atomic_int allocations_left; /* that extend a file */
+static atomic_bool is_full_xfs;     /* which also refuses blocks that a file already has */
 
 __typeof__(vxc_clock_now_us) __real_vxc_clock_now_us, __wrap_vxc_clock_now_us;
 __typeof__(vxc_disk_allocate) __real_vxc_disk_allocate, __wrap_vxc_disk_allocate;
@@ -44,7 +45,7 @@ int __wrap_vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
         (void)__real_vxc_disk_allocate(fd, (uint64_t)st.st_size + BLOCK, reserved);
         return VXC_ENOSPC;
     }
-    return __real_vxc_disk_allocate(fd, size, reserved);
+    return is_full_xfs ? VXC_ENOSPC : __real_vxc_disk_allocate(fd, size, reserved);
 }
 
 static struct vxc_log_stats stats(void)
@@ -67,6 +68,7 @@ static int set_up(void **state)
 {
     (void)state;
     allocations_left = UNLIMITED;
+    is_full_xfs = false;
     folder_make(f.path);
     f.options = options_small(VXC_LOG_IO_AUTO);
     f.options.segment_size = LAST;
@@ -189,6 +191,19 @@ static void the_promised_entries_fit_wherever_a_full_disk_stops_the_growth(void 
     }
 }
 
+static void a_spare_that_cannot_grow_is_kept_on_xfs(void **state)
+{
+    (void)state;
+    assert_int_equal(stats().bytes_on_disk, 2 * FIRST);
+    allocations_left = 0;
+    is_full_xfs = true;
+    assert_int_equal(grow(), FIRST - 2 * BLOCK);
+    assert_false(stats().no_space);
+    for (int i = 0; i < 8; i++) {
+        write_and_compact(FIRST - 2 * BLOCK);
+    }
+}
+
 static void entries_can_be_truncated_across_an_early_rotation(void **state)
 {
     (void)state;
@@ -210,6 +225,7 @@ int main(void)
         test(segments_that_fill_quickly_grow_to_the_limit),
         test(segments_that_fill_slowly_stay_small),
         test(the_promised_entries_fit_wherever_a_full_disk_stops_the_growth),
+        test(a_spare_that_cannot_grow_is_kept_on_xfs),
         test(entries_can_be_truncated_across_an_early_rotation),
     };
 
