@@ -401,7 +401,8 @@ static void judge_image(struct vxc_supply *s)
 
 /* Returns whether the peer no longer needs the held log. Installing the image is not enough: the
  * log could be compacted up to the last or the next commit of the state, and the peer would need
- * another image. For a remote standby, log retention prevents that. */
+ * another image. For a remote standby, log retention prevents that. With little disk space, writes
+ * need it more. */
 static bool track_replay(struct vxc_supply *s, struct consumer *c)
 {
     const uint64_t match = match_index(s, c->peer);
@@ -417,7 +418,8 @@ static bool track_replay(struct vxc_supply *s, struct consumer *c)
     } else if (c->wanted) {
         c->index = s->info.applied_index + 1; /* it has this one */
     }
-    if (is_remote(s, c) || VXC_PLANTED(log_released_at_install)) {
+    if (is_remote(s, c) || vxc_replica_is_low_on_space(s->replica) ||
+        VXC_PLANTED(log_released_at_install)) {
         return true;
     }
     return match >= vxc_store_meta(s->store)->applied_index &&

@@ -635,6 +635,19 @@ static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
     unmake_world(&w);
 }
 
+static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **state)
+{
+    struct world w;
+
+    (void)state;
+    (void)install_behind(&w);
+    w.low_on_space = true;
+    turn(&w);
+    assert_int_equal(vxc_supply_index(w.supply), 0);
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
 static void a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up(void **state)
 {
     struct world w;
@@ -760,6 +773,7 @@ int main(void)
         cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
         cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),
         cmocka_unit_test(the_log_is_held_until_the_peer_has_replayed_it),
+        cmocka_unit_test(a_primary_that_is_low_on_space_holds_no_log_for_a_replay),
         cmocka_unit_test(a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up),
         cmocka_unit_test(a_transfer_is_paced_while_clients_are_active),
         cmocka_unit_test(an_urgent_transfer_is_not_paced),
