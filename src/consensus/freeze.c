@@ -148,6 +148,7 @@ static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
     freeze->logged_at[FROZEN] = freeze->logged_bytes;
     freeze->applied_ms = 0;
     freeze->only_ticks = false;
+    vxc_store_expect_large_commit(freeze->store, false);
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
     vxc_freeze_collect(freeze); /* a synchronous store is done already */
@@ -363,6 +364,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
         maybe_sync(freeze);
         return VXC_FREEZE_LOOK_MS;
     }
+    vxc_store_expect_large_commit(freeze->store, table.dirty_rows >= VXC_FREEZE_MANY_ROWS);
     return due_ms(freeze, &table) - now_ms;
 }
 

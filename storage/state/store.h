@@ -145,6 +145,10 @@ void vxc_store_watch(struct vxc_store *store);
  * the commit or waiting for it. A synchronous store is never paced. */
 void vxc_store_pace(struct vxc_store *store, bool paced);
 
+/* While true, LMDB keeps its page buffers: releasing them blocks the loop, and the next commit
+ * would need them again. */
+void vxc_store_expect_large_commit(struct vxc_store *store, bool expected);
+
 /* Clients are waiting for the running commit: it should not pause or wait for a compaction. */
 void vxc_store_hurry(struct vxc_store *store);
 

@@ -116,7 +116,8 @@ struct vxc_store {
     bool thread_started;
     pthread_t thread;
 
-    atomic_bool writing;            /* this store holds LMDB's writer mutex */
+    atomic_bool writing; /* this store holds LMDB's writer mutex */
+    atomic_bool expects_large_commit;
     atomic_bool reserve_lent;       /* to a compaction */
     _Atomic uint64_t claimed_bytes; /* see vxc_store_set_claimed(); UINT64_MAX = not set */
     struct vxc_store_writer writer;

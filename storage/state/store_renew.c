@@ -31,9 +31,14 @@ bool vxc_store_keeps_much(const struct vxc_store *store)
     return store->writer.kept_bytes >= VXC_STORE_KEPT_BYTES;
 }
 
+void vxc_store_expect_large_commit(struct vxc_store *store, bool expected)
+{
+    atomic_store_explicit(&store->expects_large_commit, expected, memory_order_relaxed);
+}
+
 bool vxc_store_wants_renewal(const struct vxc_store *store)
 {
-    return vxc_store_keeps_much(store) &&
+    return vxc_store_keeps_much(store) && !atomic_load(&store->expects_large_commit) &&
            vxc_clock_now_ms() - store->writer.much_ms >= VXC_STORE_KEPT_MS;
 }
 

@@ -614,9 +614,13 @@ static void memory_of_a_large_commit_is_given_back_when_nobody_reads(void **stat
     struct vxc_store_stats stats;
     struct vxc_slice key, body;
     struct changes c = {0};
-    struct fixture f;
+    struct fixture f, loaded;
 
     (void)state;
+    init(&loaded, false);
+    add_many(&c, 30000);
+    commit_index(&loaded, &c, 1);
+    vxc_store_expect_large_commit(loaded.store, true);
     init(&f, false);
     add_many(&c, 30000);
     commit_index(&f, &c, 1);
@@ -624,11 +628,17 @@ static void memory_of_a_large_commit_is_given_back_when_nobody_reads(void **stat
     for (int i = 0; i < 700; i++) { /* longer than it waits after the last large commit */
         (void)usleep(10000);
         (void)vxc_store_collect(f.store);
+        (void)vxc_store_collect(loaded.store);
         assert_int_equal(vxc_store_cursor_next(cursor, &key, &body, &f.err), 0);
     }
     vxc_store_stats(f.store, &stats);
     assert_int_equal(stats.renewals_total, 0);
+    vxc_store_stats(loaded.store, &stats);
+    assert_int_equal(stats.renewals_total, 0);
+    vxc_store_expect_large_commit(loaded.store, false);
     vxc_store_end_reads(f.store);
+    wait_for_renewal(&loaded, 1);
+    deinit(&loaded);
     wait_for_renewal(&f, 1);
     vxc_store_cursor_close(cursor); /* late, and of before */
     assert_int_equal(count_rows(&f, VXC_DB_COUNTERS), 30000);
