@@ -113,7 +113,8 @@ static int edit(struct restore *r, const char *state, struct vxc_error *err)
 
 static int make_log(struct restore *r, const char *path, struct vxc_error *err)
 {
-    const struct vxc_log_options options = {.io = VXC_LOG_IO_THREAD, .node_id = r->node_id};
+    const struct vxc_log_options options =
+        vxc_log_options_of_node(r->folder, r->node_id, VXC_LOG_IO_THREAD);
     struct vxc_log *log;
     int rv = vxc_log_open(path, &options, &log, err);
 

@@ -291,7 +291,8 @@ static int replace_state(const struct place *p, struct vxc_error *err)
 static int reset_log(const struct place *p, const struct vxc_install *install, uint64_t node_id,
                      struct vxc_error *err)
 {
-    const struct vxc_log_options options = {.io = VXC_LOG_IO_THREAD, .node_id = node_id};
+    const struct vxc_log_options options =
+        vxc_log_options_of_node(p->data, node_id, VXC_LOG_IO_THREAD);
     struct vxc_log *log;
     char *path;
     int rv;

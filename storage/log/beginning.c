@@ -278,7 +278,8 @@ static int replace_entry(const char *data, struct vxc_log *log, struct vxc_begin
 /* What cannot be opened is left to the node, which knows what to say and what to do about it. */
 static int begin(const char *data, uint64_t node_id, struct vxc_beginning *b, struct vxc_error *err)
 {
-    const struct vxc_log_options options = {.io = VXC_LOG_IO_THREAD, .node_id = node_id};
+    const struct vxc_log_options options =
+        vxc_log_options_of_node(data, node_id, VXC_LOG_IO_THREAD);
     char *log_path = vxc_format("%s/log", data);
     char *vote_path = vxc_format("%s/vote", data);
     struct vxc_vote_file *file = NULL;

@@ -50,6 +50,10 @@ struct vxc_log_options {
     bool read_only; /* offline tools: never writes, never cuts; torn tail is just not shown */
 };
 
+/* For everything that writes the log in this data directory: segments that suit its disk. */
+struct vxc_log_options vxc_log_options_of_node(const char *data, uint64_t node_id,
+                                               enum vxc_log_io io);
+
 /* Entry types, equal to the engine's (checked by static_assert in src/consensus). */
 enum vxc_log_entry_type { VXC_LOG_COMMAND = 1, VXC_LOG_BARRIER = 2, VXC_LOG_CHANGE = 3 };
 

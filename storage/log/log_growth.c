@@ -17,6 +17,16 @@ static void raise_size(const struct vxc_log *log, uint64_t *size, uint64_t wante
     *size = vxc_max_u64(*size, vxc_min_u64(wanted, log->segment_size_max));
 }
 
+struct vxc_log_options vxc_log_options_of_node(const char *data, uint64_t node_id,
+                                               enum vxc_log_io io)
+{
+    return (struct vxc_log_options){.io = io,
+                                    .node_id = node_id,
+                                    .first_segment_size = VXC_LOG_SEGMENT_SIZE_FIRST,
+                                    .segment_size =
+                                        vxc_capacity_segment_bytes(vxc_capacity_of(data))};
+}
+
 int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err)
 {
     const struct vxc_capacity disk = vxc_capacity_of(log->path);

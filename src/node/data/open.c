@@ -101,10 +101,8 @@ int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
 
 int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
 {
-    const struct vxc_log_options options = {
-        .node_id = n->options.node_id,
-        .first_segment_size = VXC_LOG_SEGMENT_SIZE_FIRST,
-        .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->identity.path))};
+    const struct vxc_log_options options =
+        vxc_log_options_of_node(n->identity.path, n->options.node_id, VXC_LOG_IO_AUTO);
     char path[1200];
     int rv = 0;
 

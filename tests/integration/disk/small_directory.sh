@@ -21,6 +21,13 @@ check 'a new data directory takes at most 16 MiB' is_small
 node_stop
 node_start "$work/data"
 check 'also after a restart' is_small
+vxc snapshot save "$work/small.snap"
+node_stop
+rm -r "$work/data"
+vxc snapshot restore "$work/small.snap" --data "$work/data"
+node_start "$work/data"
+vxc map put m k w
+check 'and after a restore' is_small
 
 head -c $VALUE_SIZE_MAX /dev/urandom >"$work/value"
 check 'a new node accepts the largest value' vxc map put m large --file "$work/value"
