@@ -138,6 +138,15 @@ void writer_drain(struct space_run *space)
     }
 }
 
+/* Ticks change no row, and are committed much later. */
+static uint64_t committed_index(const struct node *node)
+{
+    struct vxc_replica_status status;
+
+    vxc_replica_status(node->replica, &status);
+    return status.lmdb_applied_index;
+}
+
 void writer_await_commit(struct space_run *space)
 {
     uint64_t index;
@@ -147,7 +156,7 @@ void writer_await_commit(struct space_run *space)
     for (uint64_t id = 1; id <= space->world->options.nodes; id++) {
         const struct node *node = &space->world->nodes[id];
 
-        for (unsigned ms = 0; vxc_store_meta(node->store)->applied_index < index; ms++) {
+        for (unsigned ms = 0; committed_index(node) < index; ms++) {
             keep_waiting(space, ms, "a commit");
         }
     }
