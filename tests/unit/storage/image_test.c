@@ -870,7 +870,7 @@ static void a_failed_restore_leaves_the_folder_as_it_was(void **state)
 /* The state fits each time, its log does not, or nothing does. */
 static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
 {
-    static const uint64_t limits[] = {0, 3000, 100000, 1 << 20, 32 << 20};
+    static const uint64_t limits[] = {0, 3000, 100000, 1 << 20, VXC_LOG_SEGMENT_SIZE_FIRST - 1};
     struct fixture f;
     struct hooks h = {0};
     const struct vxc_image_restore_hooks hooks = {&h, edit, identify, NULL};
