@@ -274,9 +274,9 @@ static bool belongs_to(const struct vxc_store_change *change, const struct vxc_s
 /* Writes the elements of the header's generation from position `at` on; *end is behind the object.
  */
 static int commit_elements(struct commit *c, const struct vxc_store_change *header, size_t at,
-                           size_t count, uint64_t *digest, size_t *end)
+                           uint64_t *digest, size_t *end)
 {
-    for (; at < count; at++) {
+    for (; at < c->changes->count; at++) {
         VXC_UNINITIALIZED struct vxc_row_key buffer;
         const struct vxc_store_change element = change_at(c, at, &buffer);
         int rc;
@@ -301,7 +301,7 @@ static int commit_elements(struct commit *c, const struct vxc_store_change *head
 /* One object: its header, which sorts first, and its elements. The header is written last, when the
  * digest is known; a new one also first, to keep appending in key order. */
 static int commit_object(struct commit *c, const struct vxc_store_change *change, size_t at,
-                         size_t count, size_t *end)
+                         size_t *end)
 {
     struct header old;
     bool same;
@@ -325,7 +325,7 @@ static int commit_object(struct commit *c, const struct vxc_store_change *change
         rc = put_header(c, change, c->appending ? MDB_APPEND : 0, 0);
     }
     if (rc == 0) {
-        rc = commit_elements(c, change, at + 1, count, &digest, end);
+        rc = commit_elements(c, change, at + 1, &digest, end);
     }
     if (rc != 0) {
         return rc;
@@ -458,13 +458,13 @@ static void check_change(const struct vxc_store_change *change)
               memcmp(change->key.data, VXC_STORE_KEY_PREFIX, sizeof VXC_STORE_KEY_PREFIX - 1) != 0);
 }
 
-static int commit_rows(struct commit *c, size_t count)
+static int commit_rows(struct commit *c)
 {
     size_t at = 0;
     int rc = 0;
 
     c->db = VXC_DB_COUNT;
-    while (at < count && rc == 0) {
+    while (at < c->changes->count && rc == 0) {
         VXC_UNINITIALIZED struct vxc_row_key buffer;
         const struct vxc_store_change change = change_at(c, at, &buffer);
 
@@ -476,7 +476,7 @@ static int commit_rows(struct commit *c, size_t count)
             }
         }
         if (vxc_database_has_objects(change.db)) {
-            rc = commit_object(c, &change, at, count, &at);
+            rc = commit_object(c, &change, at, &at);
         } else {
             rc = commit_row(c, &change, change.db == VXC_DB_META ? &c->sums.local : &c->sums.total);
             at++;
@@ -577,7 +577,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
         return rc;
     }
     c.changes = &job->changes;
-    rc = commit_rows(&c, job->changes.count);
+    rc = commit_rows(&c);
     if (rc == 0 && vxc_store_is_paced(store, c.pages - c.pages_spilled)) {
         rc = vxc_store_spill(store, c.txn, c.pages - c.pages_spilled);
     }

@@ -40,9 +40,8 @@ struct vxc_row {
     uint16_t deleted : 1; /* a tombstone */
     uint16_t outside : 1; /* the room holds the address of a struct vxc_row_outside */
     uint8_t size_class;   /* of the allocation */
-    uint8_t
-        marks; /* loop thread only; a byte of its own, because the storage thread reads the rest */
-    uint8_t data[]; /* key, then the room */
+    uint8_t marks;        /* loop thread only, so it shares no byte with the other fields */
+    uint8_t data[];       /* key, then the room */
 };
 
 struct vxc_row_outside {
