@@ -4,6 +4,7 @@ Servers are started on loopback, on free ports, with data folders below one work
 still runs at the end is ended by its process id.
 """
 import atexit
+import contextlib
 import json
 import os
 import shutil
@@ -11,6 +12,7 @@ import signal
 import socket
 import subprocess
 import time
+from collections import Counter
 from typing import Any
 
 IDLE_SECONDS, IDLE_CORES_MAX = 0.2, 0.1  # an idle system uses at most this much CPU for this long
@@ -98,6 +100,15 @@ def status_bytes(pid, field):
 def written_bytes(pid: int) -> int:
     """Sent to the disk by all threads of a process so far."""
     return proc_field("%d/io" % pid, "write_bytes")
+
+
+def wake_ups(pid: int) -> Counter[str]:
+    """The voluntary context switches of each thread so far: one for each time that it slept and was woken."""
+    found: Counter[str] = Counter()
+    for task in os.listdir("/proc/%d/task" % pid):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
+            found[task] = proc_field("%d/task/%s/status" % (pid, task), "voluntary_ctxt_switches")
+    return found
 
 
 def anonymous_bytes(pid):

@@ -4,7 +4,6 @@ A node is a JVM of its own with src/vertx/vxc-bench and one cluster manager on i
 lines of JSON. What differs from the manager's defaults is said at its class, and is nothing but where to find
 each other: multicast does not exist on loopback.
 """
-import contextlib
 import json
 import os
 import queue
@@ -15,10 +14,9 @@ import time
 import xml.etree.ElementTree as ElementTree
 import zipfile
 from collections import Counter
-from pathlib import Path
 
 from clusters import NODES, VxcdCluster, ZookeeperCluster
-from programs import BenchError, Vxcd, free_ports, output_of, spawn, status_bytes
+from programs import BenchError, Vxcd, free_ports, output_of, spawn, status_bytes, wake_ups
 
 HOST = "127.0.0.1"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -127,12 +125,7 @@ class Node:
         return status_bytes(self.process.pid, "VmRSS")
 
     def wake_ups(self) -> Counter[str]:
-        """The voluntary context switches of each thread so far: one for each time that it slept and was woken."""
-        found: Counter[str] = Counter()
-        for task in Path("/proc/%d/task" % self.process.pid).iterdir():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
-                found[task.name] = int((task / "status").read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
-        return found
+        return wake_ups(self.process.pid)
 
 
 class Manager:

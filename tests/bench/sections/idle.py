@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import figures
-from programs import cpu_seconds, output_of, proc_field, spawn, until, written_bytes
+from programs import cpu_seconds, output_of, spawn, until, wake_ups, written_bytes
 
 NAME, TITLE = "idle", "Cost at rest"
 SETTLE_SECONDS = 15  # the first ticks of a term are more frequent, and discovery asks each member again
@@ -87,9 +87,7 @@ class _Cluster:
 
 def _counters(pid: int) -> tuple[float, float, float]:
     """Bytes sent to the disk, CPU seconds and wake-ups."""
-    return (written_bytes(pid), cpu_seconds(pid),
-            sum(proc_field("%d/task/%s/status" % (pid, task.name), "voluntary_ctxt_switches")
-                for task in Path("/proc/%d/task" % pid).iterdir()))
+    return written_bytes(pid), cpu_seconds(pid), wake_ups(pid).total()
 
 
 def measure(ctx: Any) -> Results:
