@@ -98,8 +98,8 @@ final class OwnRegistrations {
     }
 
     /**
-     * Removes the current registrations from the server for good, and returns whether there were any. Their consumers
-     * still receive the messages of this node. Later registrations are added as usual.
+     * Permanently removes the current registrations from the server, and returns whether there were any. Their
+     * consumers still receive the messages of this node. Later registrations are added as usual.
      */
     CompletionStage<Boolean> withdrawAll() {
         List<Key> all = clusterWide();
