@@ -344,11 +344,12 @@ static bool nobody_waits(struct vxc_store *store, uint64_t done)
 /* With the mutex held. Has the loop thread put the copy in its place? */
 static bool await_swap(struct vxc_store *store)
 {
-    const uint64_t until_ms = vxc_clock_now_ms() + SWAP_MS;
+    uint64_t until_ms;
     bool done;
 
+    vxc_store_request_renewal(store);
     store->swap = VXC_SWAP_DUE;
-    store->renewal_due = true;
+    until_ms = vxc_clock_now_ms() + SWAP_MS;
     while (store->swap == VXC_SWAP_DUE && !store->closing && !store->abandoned &&
            store->waiters == 0 && vxc_clock_now_ms() < until_ms) {
         vxc_store_wake_loop(store, SWAP_ASK_MS);

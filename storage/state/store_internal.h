@@ -167,6 +167,8 @@ void vxc_store_close_env(struct vxc_store *store);
 void vxc_store_note_pages(struct vxc_store *store, uint64_t pages);
 /* Is it time to give back what large transactions took? Storage thread. */
 bool vxc_store_wants_renewal(const struct vxc_store *store);
+/* Storage thread, with the mutex held, which it releases while it unmaps the state. */
+void vxc_store_request_renewal(struct vxc_store *store);
 /* Closes and opens the environment when that was asked for and nothing is in the way. Loop thread,
  * with the mutex held. */
 void vxc_store_renew(struct vxc_store *store);

@@ -3,14 +3,15 @@
  * LMDB keeps the buffers of all pages that it has held at one time, up to
  * VXC_COMMIT_PAGES_BYTES_MAX, until its environment is closed. So after a load the environment is
  * closed and opened again: on the loop thread, which is where reads are, when nothing of it is in
- * use; it takes some milliseconds. The storage thread says when it is time, and then gives the
- * freed memory back to the system.
+ * use. That takes milliseconds, because the storage thread unmaps the pages before it requests the
+ * renewal. Afterwards it returns the freed memory to the system.
  */
 #include "storage/state/store_internal.h"
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/order.h"
+#include "storage/state/lmdb/map.h"
 
 void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
 {
@@ -40,6 +41,15 @@ bool vxc_store_wants_renewal(const struct vxc_store *store)
 {
     return vxc_store_keeps_much(store) && !atomic_load(&store->expects_large_commit) &&
            vxc_clock_now_ms() - store->writer.much_ms >= VXC_STORE_KEPT_MS;
+}
+
+void vxc_store_request_renewal(struct vxc_store *store)
+{
+    store->renewal_due = false; /* keeps the environment open */
+    (void)pthread_mutex_unlock(&store->mutex);
+    vxc_lmdb_unmap_pages(store->env, store->dbis[VXC_DB_META]);
+    (void)pthread_mutex_lock(&store->mutex);
+    store->renewal_due = true;
 }
 
 /* ---- on the loop thread ---- */

@@ -154,6 +154,10 @@ static bool run_commit(struct vxc_store *store)
         store->awaits_retry = true;
         return false;
     }
+    store->renewal_due = false;
+    if (vxc_store_wants_renewal(store)) { /* a busy store has no idle moment */
+        vxc_store_request_renewal(store);
+    }
     store->stats.kept_bytes = store->writer.kept_bytes;
     store->stats.commits_total++;
     store->stats.rows_total += store->job.changes.count;
@@ -167,7 +171,6 @@ static bool run_commit(struct vxc_store *store)
     store->digest_done = store->writer.sums.total;
     store->commit_pending = false;
     store->commit_done = true;
-    store->renewal_due = vxc_store_wants_renewal(store); /* a busy store has no idle moment */
     signal_done(store);
     return true;
 }
@@ -236,7 +239,7 @@ static void give_back_memory(struct vxc_store *store)
         vxc_memory_trim();
         (void)pthread_mutex_lock(&store->mutex);
     } else if (vxc_store_wants_renewal(store)) {
-        store->renewal_due = true;
+        vxc_store_request_renewal(store);
         signal_done(store);
     }
 }

@@ -15,11 +15,10 @@
 #include "storage/state/lmdb/lock_guard.h"
 
 #include "storage/disk/disk.h"
+#include "storage/state/lmdb/map.h"
 #include "storage/state/store.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -124,34 +123,6 @@ static void install_handler(void)
     (void)sigaction(SIGBUS, &action, &before); /* fails for bad arguments only */
 }
 
-/* Where the lock file of the folder is mapped; LMDB does not say. By its name, for what stat() says
- * of a file is not always what stands here (btrfs, overlay). */
-static bool find_mapping(const char *path, uintptr_t *begin, uintptr_t *end)
-{
-    char folder[PATH_MAX];
-    char name[PATH_MAX + 16];
-    char line[PATH_MAX + 200];
-    bool found = false;
-    FILE *maps;
-
-    if (realpath(path, folder) == NULL) {
-        return false;
-    }
-    maps = fopen("/proc/self/maps", "re");
-    (void)snprintf(name, sizeof name, "%s/lock.mdb\n", folder);
-    while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
-        const char *at = strchr(line, '/');
-
-        found = at != NULL && strcmp(at, name) == 0 && strstr(line, " rw-s ") != NULL &&
-                /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
-                sscanf(line, "%" SCNxPTR "-%" SCNxPTR, begin, end) == 2;
-    }
-    if (maps != NULL) {
-        (void)fclose(maps); /* opened for reading */
-    }
-    return found;
-}
-
 static uintptr_t spare_memory(size_t size)
 {
     void *spare = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -161,11 +132,10 @@ static uintptr_t spare_memory(size_t size)
 
 void vxc_store_guard_lock(const char *path)
 {
-    uintptr_t begin;
-    uintptr_t end;
+    struct vxc_lmdb_map map;
 
     if (strlen(path) >= sizeof locks[0].path || !vxc_disk_writes_elsewhere(path) ||
-        !find_mapping(path, &begin, &end)) {
+        !vxc_lmdb_find_lock_map(path, &map)) {
         return;
     }
     (void)pthread_once(&handler_is_there, install_handler);
@@ -174,10 +144,10 @@ void vxc_store_guard_lock(const char *path)
 
         if (atomic_compare_exchange_strong(&locks[i].begin, &nobody, UINTPTR_MAX)) {
             (void)snprintf(locks[i].path, sizeof locks[i].path, "%s", path);
-            atomic_store(&locks[i].spare, spare_memory(end - begin));
+            atomic_store(&locks[i].spare, spare_memory(map.end - map.begin));
             atomic_store(&locks[i].ending, false);
-            atomic_store(&locks[i].end, end);
-            atomic_store(&locks[i].begin, begin);
+            atomic_store(&locks[i].end, map.end);
+            atomic_store(&locks[i].begin, map.begin);
             break;
         }
     }

@@ -472,6 +472,68 @@ static void a_kill_at_each_step_of_an_idle_store_loses_nothing(void **state)
     kill_at_each_step(false);
 }
 
+/* The part of the state file that is in the page tables of this process. */
+static uint64_t mapped_bytes(const struct fixture *f)
+{
+    FILE *maps = fopen("/proc/self/smaps", "re");
+    const char *name = strrchr(f->folder, '/');
+    bool is_state = false;
+    uint64_t kib = 0;
+    char line[4400];
+
+    assert_non_null(maps);
+    while (fgets(line, sizeof line, maps) != NULL) {
+        is_state = is_state || (strstr(line, name) != NULL && strstr(line, "/data.mdb") != NULL);
+        if (is_state && strncmp(line, "Rss:", 4) == 0) {
+            kib += strtoull(line + 4, NULL, 10);
+            is_state = false;
+        }
+    }
+    (void)fclose(maps);
+    return kib * 1024;
+}
+
+static bool is_renewal_due(struct vxc_store *store)
+{
+    bool due;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    due = store->renewal_due;
+    (void)pthread_mutex_unlock(&store->mutex);
+    return due;
+}
+
+/* The loop thread closes LMDB, which takes time for each page that is still mapped. */
+static void expect_unmapped_before_renewal(struct fixture *f)
+{
+    for (const time_t start_s = test_now_s(); !is_renewal_due(f->store); test_check_hang(start_s)) {
+        (void)poll(NULL, 0, 5);
+    }
+    assert_in_range(mapped_bytes(f), 0, 8 * VXC_MIB);
+}
+
+static void the_storage_thread_unmaps_the_state_before_it_is_reopened(void **state)
+{
+    (void)state;
+    for (int compacts = 0; compacts < 2; compacts++) {
+        struct fixture f;
+
+        init(&f);
+        open_store(&f);
+        vxc_store_expect_large_commit(f.store, true);
+        commit(&f, 0, MANY, false);
+        commit(&f, 0, MANY / 2, false); /* reads the old rows */
+        assert_true(mapped_bytes(&f) > 16 * VXC_MIB);
+        if (compacts) {
+            commit(&f, 0, MANY, true);
+        } else {
+            vxc_store_expect_large_commit(f.store, false);
+        }
+        expect_unmapped_before_renewal(&f);
+        deinit(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -479,6 +541,7 @@ int main(void)
         cmocka_unit_test(an_idle_store_makes_its_file_smaller),
         cmocka_unit_test(rewriting_every_row_doubles_the_file_and_needs_no_compaction),
         cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
+        cmocka_unit_test(the_storage_thread_unmaps_the_state_before_it_is_reopened),
         cmocka_unit_test(a_file_that_somebody_reads_stays),
         cmocka_unit_test(a_lock_file_of_another_file_is_not_believed),
         cmocka_unit_test(a_kill_at_each_step_of_opening_loses_nothing),
