@@ -76,6 +76,9 @@ struct vxc_replica_options {
     uint32_t heartbeat_ms;
     bool apply_each; /* reference mode: commit LMDB after every command */
     bool sites;      /* measure the replication lag */
+    /* An earlier release may open the directory next. It discards log segments below the full size,
+     * and cannot replace them on a full disk. */
+    bool may_roll_back;
 
     uint64_t quota_bytes; /* of keys and values that a primary admits; 0 = no limit of its own */
 

@@ -20,7 +20,8 @@ enum {
 void vxc_replica_grow_storage(struct vxc_replica *replica)
 {
     vxc_store_grow_reserve(replica->options.store);
-    vxc_log_grow(replica->options.log);
+    vxc_log_grow(replica->options.log,
+                 replica->options.may_roll_back ? VXC_LOG_SEGMENT_SIZE : VXC_LOG_SEGMENT_SIZE_MIN);
 }
 
 /* Only a single node can refuse every entry that it has no space for. A member of a cluster must be
@@ -30,7 +31,8 @@ static void grow_with_use(struct vxc_replica *replica)
     struct vxc_configuration newest;
 
     vxc_engine_configuration(replica->engine, &newest);
-    if (newest.count != 1 || replica->freeze.state_bytes >= VXC_STATE_SMALL_BYTES) {
+    if (newest.count != 1 || replica->options.may_roll_back ||
+        replica->freeze.state_bytes >= VXC_STATE_SMALL_BYTES) {
         vxc_replica_grow_storage(replica);
     } else if (!vxc_log_is_small(replica->options.log)) {
         vxc_store_grow_reserve(replica->options.store);

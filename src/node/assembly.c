@@ -246,6 +246,7 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
         .sites = true,
+        .may_roll_back = vxc_node_held_format(n) != 0,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .data = n,

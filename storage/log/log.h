@@ -167,8 +167,9 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
  * for that one, and then all that was appended is stuck: better append it later. */
 bool vxc_log_awaits_segment(struct vxc_log *log, size_t size);
 
-/* Starts to replace small segments with two that hold the largest entry. Never blocks. */
-void vxc_log_grow(struct vxc_log *log);
+/* Starts to replace small segments with two of `size` bytes, or of the full size if that is less.
+ * Never blocks. */
+void vxc_log_grow(struct vxc_log *log, uint64_t size);
 /* Whether new segments still have the first size. */
 bool vxc_log_is_small(const struct vxc_log *log);
 

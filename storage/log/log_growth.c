@@ -84,9 +84,9 @@ bool log_growth_may_try(const struct vxc_log *log)
     return log->growth_retry_us == 0 || vxc_clock_now_us() >= log->growth_retry_us;
 }
 
-void vxc_log_grow(struct vxc_log *log)
+void vxc_log_grow(struct vxc_log *log, uint64_t size)
 {
-    raise_size(log, &log->required_size, VXC_LOG_SEGMENT_SIZE_MIN);
+    raise_size(log, &log->required_size, size);
     raise_size(log, &log->segment_size, log->required_size);
     if (log->pair_size < log->required_size) {
         log_segment_upkeep(log);

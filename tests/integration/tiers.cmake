@@ -135,6 +135,7 @@ vxc_add_test(build.releases FIXTURE COST 300 LOCK compiler TIMEOUT 2400
 vxc_script(cluster/cluster_upgrade REQUIRES build.releases COST 60 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
 vxc_script(cluster/procedures REQUIRES build.releases COST 120 SLOTS 2 SOAK PROCEDURE_SEQUENCES=100 PROCEDURE_JOBS=5)
 vxc_script(cluster/rollback REQUIRES build.releases)
+vxc_script(disk/rollback_full REQUIRES build.releases)
 vxc_script(portable/portable_directory REQUIRES build.java build.releases VARIANT releases ARGS releases)
 vxc_script(install/abi)
 vxc_script(install/released_programs)
