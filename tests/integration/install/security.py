@@ -423,12 +423,13 @@ def renew(c):
 def change_secret(c):
     c.admin.do("cp secret old-secret")
     follow("Change the cluster secret", c.admin)
+    # Each step ends with a change of secret.other. A node can also log the state in the middle of the swap.
     for node in c.nodes:
-        node.logs_after("secret changed", lambda: c.admin.copy("secret.other", node))
-    for _ in range(2):
+        node.logs_after('secret.other" known=yes', lambda: c.admin.copy("secret.other", node))
+    for known in ("yes", "no"):
         block = page.take("Change the cluster secret")
         for node in c.nodes:
-            node.logs_after("secret changed", lambda: node.follow(block))
+            node.logs_after(f'secret.other" known={known}', lambda: node.follow(block))
     c.rolling_restart()
     c.application.check_running("the nodes reconnect with the new CA and secret, without disturbing the application")
 
