@@ -263,6 +263,9 @@ int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
 /* Takes ownership of a dropped segment, and recycles or removes it. */
 void log_spare_offer(struct vxc_log *log, struct log_segment *segment);
 void log_spare_close(struct vxc_log *log);
+/* Removes a segment's file while the log opens or closes. It replaces a missing or smaller spare,
+ * because a full disk may not return its space. Returns 0, or -1 with errno. */
+int log_spare_salvage(const struct vxc_log *log, const char *name);
 void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */

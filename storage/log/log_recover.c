@@ -89,7 +89,7 @@ static int note_file(struct scan *s, const char *name)
     }
     if (f.number < s->log->record.first_segment) {
         if (!s->log->read_only) {
-            (void)unlinkat(s->log->folder, name, 0); /* dropped before; harmless if it stays */
+            (void)log_spare_salvage(s->log, name); /* dropped before; harmless if it stays */
         }
         return 0;
     }
@@ -614,7 +614,7 @@ static int cut_segments(struct scan *s, size_t keep)
         if (fstatat(log->folder, name, &st, 0) == 0) {
             log->stats.recovered_cut_bytes += (uint64_t)st.st_size;
         }
-        if (unlinkat(log->folder, name, 0) != 0) {
+        if (log_spare_salvage(log, name) != 0) {
             return io_error(s, name, "unlink", vxc_error_from_errno(errno));
         }
     }

@@ -5,7 +5,7 @@
  * for new units, because every unit names its segment and a dropped number is never used again.
  * New files are not zero-filled, because that delays the log more than the metadata updates do.
  *
- * A dropped segment keeps its name until it is renamed to "spare", so the next open removes it
+ * A dropped segment keeps its name until it is renamed to "spare", so the next open finds it
  * after a crash. A new file is created only if none is waiting, so recycling never raises the peak
  * size of the log, and two files keep it working while another program takes all free space.
  *
@@ -129,15 +129,21 @@ static bool is_read(int folder, const char *name)
     return locked;
 }
 
+/* Renames a segment to the spare, or else unlinks it. */
+static int recycle(int folder, const char *name)
+{
+    return !is_read(folder, name) && renameat(folder, name, folder, LOG_SPARE_NAME) == 0
+               ? 0
+               : unlinkat(folder, name, 0);
+}
+
 static void prepare_run(struct vxc_log_job *job)
 {
     struct prepare_job *p = (struct prepare_job *)job;
     struct log_spare made = {.state = SPARE_READY, .fd = -1};
 
-    if (p->source != NULL &&
-        (is_read(p->folder, p->source->name) ||
-         renameat(p->folder, p->source->name, p->folder, LOG_SPARE_NAME) != 0)) {
-        (void)unlinkat(p->folder, p->source->name, 0); /* otherwise the next open removes it */
+    if (p->source != NULL) {
+        (void)recycle(p->folder, p->source->name); /* otherwise the next open removes it */
     }
     job->rv = vxc_log_open_for_device(p->folder, LOG_SPARE_NAME, O_CREAT | p->open_flags, &made.fd);
     if (job->rv == 0) {
@@ -309,6 +315,22 @@ int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err)
     return 0;
 }
 
+static uint64_t file_size(int folder, const char *name)
+{
+    struct stat st;
+
+    return fstatat(folder, name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+int log_spare_salvage(const struct vxc_log *log, const char *name)
+{
+    const uint64_t size = file_size(log->folder, name);
+
+    return size > file_size(log->folder, LOG_SPARE_NAME) && size <= log->segment_size_max
+               ? recycle(log->folder, name)
+               : unlinkat(log->folder, name, 0);
+}
+
 void log_spare_deinit(struct vxc_log *log)
 {
     log_spare_close(log);
@@ -316,7 +338,7 @@ void log_spare_deinit(struct vxc_log *log)
         struct log_segment *segment = log->dropped;
 
         log->dropped = segment->older;
-        unlink_run(&segment->job);
+        (void)log_spare_salvage(log, segment->name); /* otherwise the next open does */
         forget(log, segment);
     }
 }

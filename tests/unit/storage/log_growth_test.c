@@ -27,6 +27,7 @@ static struct {
 static _Atomic uint64_t skipped_us;
 static atomic_int allocations_left; /* that extend a file */
 static atomic_bool is_full_xfs;     /* which also refuses blocks that a file already has */
+static atomic_bool is_stalled;      /* an allocation that will fail does not return yet */
 
 __typeof__(vxc_clock_now_us) __real_vxc_clock_now_us, __wrap_vxc_clock_now_us;
 __typeof__(vxc_disk_allocate) __real_vxc_disk_allocate, __wrap_vxc_disk_allocate;
@@ -43,6 +44,9 @@ int __wrap_vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
 
     if (fstat(fd, &st) == 0 && (uint64_t)st.st_size < size && allocations_left-- <= 0) {
         (void)__real_vxc_disk_allocate(fd, (uint64_t)st.st_size + BLOCK, reserved);
+        while (is_stalled) {
+            (void)poll(NULL, 0, 1);
+        }
         return VXC_ENOSPC;
     }
     return is_full_xfs ? VXC_ENOSPC : __real_vxc_disk_allocate(fd, size, reserved);
@@ -204,6 +208,33 @@ static void a_spare_that_cannot_grow_is_kept_on_xfs(void **state)
     }
 }
 
+/* The first segment is dropped while a new spare is still failing to get its space. */
+static void a_restart_keeps_the_dropped_segment_that_a_full_disk_needs(void **state)
+{
+    char crashed[PATH_SIZE];
+
+    (void)state;
+    allocations_left = 0;
+    is_stalled = true;
+    skipped_us += VXC_LOG_SEGMENT_FILL_MS * 1000ull;
+    write_and_compact(FIRST - 2 * BLOCK);
+    folder_make(crashed);
+    folder_copy(f.path, crashed);
+    is_stalled = false;
+    for (int crashes = 0; crashes < 2; crashes++) {
+        vxc_log_close(f.log);
+        if (crashes) {
+            folder_copy(crashed, f.path);
+        }
+        f.log = log_open_ok(f.path, &f.options);
+        for (int i = 0; i < 4; i++) {
+            write_and_compact(FIRST - 2 * BLOCK);
+        }
+        reopen();
+    }
+    folder_remove(crashed);
+}
+
 static void entries_can_be_truncated_across_an_early_rotation(void **state)
 {
     (void)state;
@@ -226,6 +257,7 @@ int main(void)
         test(segments_that_fill_slowly_stay_small),
         test(the_promised_entries_fit_wherever_a_full_disk_stops_the_growth),
         test(a_spare_that_cannot_grow_is_kept_on_xfs),
+        test(a_restart_keeps_the_dropped_segment_that_a_full_disk_needs),
         test(entries_can_be_truncated_across_an_early_rotation),
     };
 
