@@ -101,6 +101,7 @@ public final class ClusterNode {
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
     private volatile Roster roster; // set before server
+    private CompletionStage<Void> serverReleased = CompletableFuture.completedFuture(null); // guarded by this
     private volatile long serverStartMs; // the part of joinTimeoutMs that starting the server took
     private volatile String endpoints;
     private volatile Transport transport = new TcpTransport();
@@ -439,14 +440,16 @@ public final class ClusterNode {
         return left;
     }
 
-    private CompletionStage<Void> stopServer() {
+    /** Concurrent calls all wait for the one that releases the server. */
+    private synchronized CompletionStage<Void> stopServer() {
         ManagedServer started = server.getAndSet(null);
-        return started == null
-                ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.runAsync(() -> {
-                    roster.close();
-                    started.release();
-                }, task -> Threads.run("server", task));
+        if (started != null) {
+            serverReleased = CompletableFuture.runAsync(() -> {
+                roster.close();
+                started.release();
+            }, task -> Threads.run("server", task));
+        }
+        return serverReleased;
     }
 
     public boolean isActive() {

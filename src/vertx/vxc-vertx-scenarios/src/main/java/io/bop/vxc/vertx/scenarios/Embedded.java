@@ -249,7 +249,7 @@ public abstract class Embedded extends Scenario {
     }
 
     @Test
-    void threeApplicationsFormAClusterAndOutlastTheirOwnNodes() throws IOException {
+    void threeApplicationsFormAClusterAndOutlastTheirOwnNodes() throws Exception {
         int[] ports = Vxcd.freePorts(3);
         Said said = closing(new Said());
         Future<Node> early = joining(member(ports, 0).put("joinTimeoutMs", 200));
@@ -282,6 +282,11 @@ public abstract class Embedded extends Scenario {
         Node replaced = closing(of(joining(member(ports, 0))));
         assertEquals(3, of(replaced.adding("n")));
         assertEquals(4, of(second.adding("n")));
+
+        // The last member has no quorum, and must not outlive the test's directory.
+        long last = Bundle.pid(data(2));
+        closeAll();
+        assertFalse(Bundle.isAlive(last));
     }
 
     @Test

@@ -177,5 +177,8 @@ final class Node implements AutoCloseable {
     @Override
     public void close() {
         of(vertx.close());
+        if (manager.node().config().server() != null) {
+            Wait.of(manager.node().abandon()); // during an outage, the server would run for another timeoutMs
+        }
     }
 }
