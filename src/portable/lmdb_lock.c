@@ -1,4 +1,4 @@
-/* Replaces lock.c, lock_guard.c and map.c of storage/state/lmdb.
+/* Replaces lock.c and lock_guard.c of storage/state/lmdb.
  *
  * The reader table is private memory, because its layout depends on the platform. A reader in
  * another process would not be seen, and its pages would be reused. Every process that reads locks
@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "portable/host.h"
 #include "storage/state/lmdb/lock_guard.h"
-#include "storage/state/lmdb/map.h"
 #include "storage/state/store.h"
 
 #include <sys/file.h>
@@ -73,10 +72,6 @@ int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mu
 int vxc_lmdb_lock_find_process(const char *path, int pid)
 {
     return 0;
-}
-
-void vxc_lmdb_unmap_pages(MDB_env *env, MDB_dbi dbi)
-{
 }
 
 void vxc_store_guard_lock(const char *path)
