@@ -458,6 +458,15 @@ static void note_stored(const struct vxc_replica *replica, const struct vxc_engi
     }
 }
 
+/* Such an append is still answered as a heartbeat. Every retry can fail too, and a primary that
+ * gets no responses steps down. */
+static bool lacked_space_for_entries(const struct vxc_replica *replica,
+                                     const struct vxc_engine_message *append)
+{
+    return replica->restart_engine && vxc_replica_log_is_blocked(replica) &&
+           replica->vote.term == append->term && !VXC_PLANTED(space_failed_append_unanswered);
+}
+
 static int take_engine_message(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     struct vxc_engine_message engine = message->engine;
@@ -480,6 +489,12 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     }
     replica->receiving_from = message->peer;
     rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
+    if (rv == 0 && engine.type == VXC_ENGINE_APPEND && lacked_space_for_entries(replica, &engine)) {
+        vxc_replica_observe(replica);
+        vxc_replica_restart_engine(replica);
+        engine.append.count = 0;
+        rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
+    }
     replica->receiving_from = 0;
     if (engine.type == VXC_ENGINE_APPEND_RESULT) {
         note_stored(replica, &engine);

@@ -190,6 +190,32 @@ static void full_logs_of_a_majority_refuse(void **state)
     cluster_destroy(&c);
 }
 
+/* Each retry arrives after the followers' backoff has expired, and fails again. */
+static void followers_with_full_logs_keep_their_primary(void **state)
+{
+    struct cluster c;
+    struct write open;
+    uint64_t id;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    id = primary(&c);
+    settle(&c);
+    full_for_good[0] = c.worlds[another(&c, id)].log;
+    full_for_good[1] = c.worlds[another(&c, another(&c, id))].log;
+    assert_int_equal(world_put(&c.worlds[id], &open, "a", vxc_slice_of_string("1")), 0);
+    for (int heartbeat = 0; heartbeat < 40; heartbeat++) {
+        for (uint64_t node = 1; node <= c.count; node++) {
+            c.worlds[node].now_ns += 100 * 1000000ull;
+        }
+        cluster_turn(&c);
+    }
+    full_for_good[0] = full_for_good[1] = NULL;
+    assert_false(open.done);
+    wait_for(&c, &open, 0);
+    cluster_destroy(&c);
+}
+
 /* Whoever needs an image and has no room for it can take no entry either. */
 static void full_disks_of_a_majority_refuse_though_one_waits_for_an_image(void **state)
 {
@@ -477,6 +503,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_of_a_former_life_are_sent_as_they_are),
         cmocka_unit_test(full_logs_of_a_majority_refuse),
+        cmocka_unit_test(followers_with_full_logs_keep_their_primary),
         cmocka_unit_test(full_disks_of_a_majority_refuse_though_one_waits_for_an_image),
         cmocka_unit_test(a_message_that_found_no_room_half_way_is_not_gone_on_with),
         cmocka_unit_test(what_could_not_be_cut_off_is_not_applied),
