@@ -101,9 +101,9 @@ def rows_in_lmdb():
 def what_was_cleared_is_reclaimed_and_its_room_used_again():
     started = time.monotonic()
     before, rows = node.status(), rows_in_lmdb()
-    c = node.connect()
     until(lambda: rows_in_lmdb() < 1000, what="rows of the cleared map stay in LMDB")
     reclaimed = time.monotonic() - started
+    c = node.connect()
     put_all(c, ENTRIES // 4)  # into freed pages
     c.ask("map_destroy", map="many")
     until(lambda: rows_in_lmdb() < 1000, what="rows of the destroyed map stay in LMDB")
