@@ -138,16 +138,19 @@ void vxc_store_guard_lock(const char *path)
         !vxc_lmdb_find_lock_map(path, &map)) {
         return;
     }
+    /* With -flto, gcc 12 reports a dangling pointer if atomic_store() reads the struct. */
+    const uintptr_t begin = map.begin, end = map.end;
+
     (void)pthread_once(&handler_is_there, install_handler);
     for (size_t i = 0; i < LOCKS_MAX; i++) {
         uintptr_t nobody = 0;
 
         if (atomic_compare_exchange_strong(&locks[i].begin, &nobody, UINTPTR_MAX)) {
             (void)snprintf(locks[i].path, sizeof locks[i].path, "%s", path);
-            atomic_store(&locks[i].spare, spare_memory(map.end - map.begin));
+            atomic_store(&locks[i].spare, spare_memory(end - begin));
             atomic_store(&locks[i].ending, false);
-            atomic_store(&locks[i].end, map.end);
-            atomic_store(&locks[i].begin, map.begin);
+            atomic_store(&locks[i].end, end);
+            atomic_store(&locks[i].begin, begin);
             break;
         }
     }
