@@ -61,7 +61,8 @@ check 'libraft is built from source' grep -q 'libraft: building from' "$work/con
 check 'with the node: built' cmake --build "$work/all" -j 2
 works 'C++ with vxc::vxc' "$work/all/with_vxc"
 works 'C++ with vxc::vxc_static' "$work/all/with_vxc_static"
-check 'neither programs nor tests were built' test -z "$(find "$work/all" -name vxcd -type f -o -name '*_test' -type f)"
+check 'neither programs nor tests were built' \
+    test -z "$(find "$work/all" -name vxc-src -prune -o -type f \( -name vxcd -o -name '*_test' \) -print)"
 
 # ---- as a project of its own, which is installed for this one ----
 
