@@ -17,6 +17,7 @@ from daemon import VXCD, WORK, Node, announce_seed, finish, primary_of, pump, re
 from daemon import start_cluster, until  # noqa: E402
 
 DISK_MIB = int(os.environ.get("DISK_RESERVE_MIB") or 108)  # about 16 MiB remain for data
+BULK_SECONDS = max(100, DISK_MIB)  # the hang timeout of work that is proportional to the disk
 RANDOM = random.Random(announce_seed())
 ERROR_REPLY = wire.KINDS["error_reply"]
 BATCH_BYTES = 1 << 20
@@ -106,7 +107,7 @@ def send(node, name, rows):
     with contextlib.closing(node.connect()) as connection:
         frames = (request(name, i + 1, **fields) for i, fields in enumerate(rows))
         return [wire.parse(kind, body) if kind == ERROR_REPLY else None
-                for kind, _, _, body in pump(connection, frames)]
+                for kind, _, _, body in pump(connection, frames, limit=BULK_SECONDS)]
 
 
 def put_batch(node, size, ttl_ms=0):
@@ -178,7 +179,7 @@ def await_writes(node, size):
 def await_members(members):
     index = members[0].status()["applied_index"]
     until(lambda: all(member.status().get("lmdb_applied_index", 0) >= index for member in members),
-          what="a member does not catch up")
+          BULK_SECONDS, "a member does not catch up")
 
 
 @check
@@ -459,10 +460,16 @@ def an_emptied_node_accepts_the_largest_value_at_once():
 @check
 def one_rejected_large_value_does_not_mark_the_disk_as_full_forever():
     with single("oversized") as node:
-        while node.status()["disk_headroom_bytes"] > VALUE_SIZE_MAX // 2:
-            put_batch(node, 100_000)
-            await_commit(node)
-        assert b"too full for this write" in put_batch(node, VALUE_SIZE_MAX)[1][0].message
+        for _ in range(3):  # the headroom omits log segments that the node can still release for a write
+            while node.status()["disk_headroom_bytes"] > VALUE_SIZE_MAX // 2:
+                put_batch(node, 100_000)
+                await_commit(node)
+            stored, errors = put_batch(node, VALUE_SIZE_MAX)
+            if errors:
+                break
+            remove(node, stored)
+            await_writes(node, 100_000)
+        assert errors and b"too full for this write" in errors[0].message, node.status()
         await_writes(node, 2000)
 
 
