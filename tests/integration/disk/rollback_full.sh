@@ -19,12 +19,12 @@ mount -t tmpfs -o size=$((16 * SEGMENT_MIB))m none "$disk" || give_up 'a small d
 at_exit "umount '$disk'"
 
 has_two_full_segments() {
-    [ "$(find "$data/log" -type f -size ${SEGMENT_MIB}M | wc -l)" -ge 2 ]
+    [ "$(find "$data/log" -type f -size "$SEGMENT_MIB"M | wc -l)" -ge 2 ]
 }
 
 remove_keys() {
     local key
-    for key in $(seq $KEYS); do vxc map remove m "$key" >/dev/null || return; done
+    for key in $(seq "$KEYS"); do vxc map remove m "$key" >/dev/null || return; done
 }
 
 roll_back() { # DIRECTORY
@@ -40,7 +40,7 @@ roll_back() { # DIRECTORY
 }
 
 node_start "$data" --state-format "$format"
-seq $KEYS | jq -Rc '{key: ., value: "v"}' | vxc -q map import m - || give_up 'an import'
+seq "$KEYS" | jq -Rc '{key: ., value: "v"}' | vxc -q map import m - || give_up 'an import'
 vxc -q snapshot save "$work/held.snap"
 roll_back 'a new directory'
 
