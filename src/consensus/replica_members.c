@@ -3,7 +3,8 @@
  * A member that has just failed still counts as reachable for an election timeout, and a quorum
  * that depends on it stops the cluster. A change of the voters therefore waits for a *roll call*:
  * the primary probes all members, and checks the change again with those that have responded. It
- * is submitted as soon as they suffice, and refused after an election timeout. */
+ * is submitted as soon as they suffice, and refused after an election timeout unless a member's
+ * response is merely delayed. */
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
@@ -213,6 +214,23 @@ static void finish_change(struct vxc_replica *replica, const struct vxc_result *
     }
 }
 
+/* On a lossy link a probe waits behind retransmitted entries, although its member is still heard
+ * from. That member gets as much extra time as it may lag for a promotion. */
+static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count && !VXC_PLANTED(roll_call_ignores_delay); i++) {
+        const uint64_t id = newest.members[i].id;
+
+        if (vxc_replica_is_up(replica, id) && !vxc_replica_is_present(replica, id)) {
+            return replica->change.deadline_ms + VXC_PROMOTION_LAG_MS_MAX;
+        }
+    }
+    return replica->change.deadline_ms;
+}
+
 uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_change *change = &replica->change;
@@ -223,12 +241,14 @@ uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms)
     if (change->roll_call == 0 || replica->restart_engine) {
         return UINT64_MAX;
     }
+    const uint64_t deadline_ms = roll_call_deadline_ms(replica);
+
     rv = plan(replica, &next, &err);
-    if (rv != 0 && now_ms < change->deadline_ms) {
+    if (rv != 0 && now_ms < deadline_ms) {
         if (now_ms >= change->probed_ms + replica->options.heartbeat_ms) {
             probe_members(replica);
         }
-        return vxc_min_u64(change->deadline_ms - now_ms, replica->options.heartbeat_ms);
+        return vxc_min_u64(deadline_ms - now_ms, replica->options.heartbeat_ms);
     }
     rv = rv != 0 ? rv : submit(replica, &next, &err);
     if (rv != 0) {

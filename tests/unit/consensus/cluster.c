@@ -84,7 +84,8 @@ void carry(struct cluster *c, uint64_t from, uint64_t to)
         assert_int_equal(message.peer, to);
         check_size(&message, c->frame_bytes);
         c->carried[message.type]++;
-        if (!c->up[to] || c->cut[from][to]) {
+        if (!c->up[to] || c->cut[from][to] ||
+            (to == c->unprobed && message.type == VXC_PEER_PROBE)) {
             continue;
         }
         message.peer = from;

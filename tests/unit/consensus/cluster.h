@@ -12,6 +12,7 @@ struct cluster {
     struct world worlds[NODES_MAX + 1]; /* by id, from 1 */
     bool up[NODES_MAX + 1];
     bool cut[NODES_MAX + 1][NODES_MAX + 1]; /* from, to */
+    uint64_t unprobed;                      /* a node that receives all but probes; 0 = none */
     struct vxc_configuration initial;
     uint32_t count;
     size_t frame_bytes;

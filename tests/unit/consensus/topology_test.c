@@ -134,6 +134,48 @@ static void a_switchover_needs_a_response_from_the_whole_site(void **state)
     assert_string_equal(vxc_replica_intended(leader())->target, "");
 }
 
+/* The primary still hears from that member, as when TCP retransmits in the other direction. */
+static void succeeds_after_a_delay(int rv, uint64_t id)
+{
+    assert_int_equal(rv, 0);
+    c.cut[1][id] = true;
+    turns(&c, SECOND * 7 / 10);
+    assert_int_equal(voters(), 3);
+    c.cut[1][id] = false;
+    wait_for(&c, &write, 0);
+    assert_int_equal(voters(), 4);
+}
+
+static void a_switchover_waits_for_a_delayed_response(void **state)
+{
+    struct vxc_switchover_step step;
+
+    (void)state;
+    create("aaa", "bbb");
+    succeeds_after_a_delay(vxc_replica_switchover(leader(), "b", proposal(), &step, NULL), 6);
+}
+
+static void a_promotion_waits_for_a_delayed_response(void **state)
+{
+    (void)state;
+    create("aaa", "b");
+    succeeds_after_a_delay(vxc_replica_promote(leader(), 4, proposal(), NULL), 4);
+}
+
+static void the_wait_for_a_delayed_response_is_limited(void **state)
+{
+    struct vxc_switchover_step step;
+
+    (void)state;
+    create("aaa", "bbb");
+    c.unprobed = 6;
+    const uint64_t start_ns = c.worlds[1].now_ns;
+    is_refused_later(vxc_replica_switchover(leader(), "b", proposal(), &step, NULL), VXC_ELIMIT, 3);
+    const uint64_t elapsed_ms = (c.worlds[1].now_ns - start_ns) / 1000000;
+    assert_in_range(elapsed_ms - WORLD_ELECTION_MS, VXC_PROMOTION_LAG_MS_MAX,
+                    VXC_PROMOTION_LAG_MS_MAX + 200);
+}
+
 static void a_response_from_before_the_request_does_not_count(void **state)
 {
     uint64_t round;
@@ -218,6 +260,9 @@ int main(void)
         cmocka_unit_test_teardown(a_live_voter_is_not_demoted_just_after_another_has_failed,
                                   destroy),
         cmocka_unit_test_teardown(a_switchover_needs_a_response_from_the_whole_site, destroy),
+        cmocka_unit_test_teardown(a_switchover_waits_for_a_delayed_response, destroy),
+        cmocka_unit_test_teardown(a_promotion_waits_for_a_delayed_response, destroy),
+        cmocka_unit_test_teardown(the_wait_for_a_delayed_response_is_limited, destroy),
         cmocka_unit_test_teardown(a_response_from_before_the_request_does_not_count, destroy),
         cmocka_unit_test_teardown(a_failed_voter_is_removed_without_waiting_for_it, destroy),
         cmocka_unit_test_teardown(a_waiting_change_has_no_effect_if_the_primary_stops, destroy),

@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-enum { TURNS_MAX = 200000, WAIT_MS = 2, SEGMENT_SIZE = 1024 * 1024, ELECTION_MS = 500 };
+enum { TURNS_MAX = 200000, WAIT_MS = 2, SEGMENT_SIZE = 1024 * 1024 };
 
 /* ---- clock ---- */
 
@@ -313,7 +313,7 @@ int world_start(struct world *world)
         .joins = world->options.joins,
         .clock = &world->clock,
         .time = time_options(world),
-        .election_timeout_ms = ELECTION_MS,
+        .election_timeout_ms = WORLD_ELECTION_MS,
         .heartbeat_ms = 100,
         .sites = world->options.sites,
         .apply_each = world->options.apply_each,

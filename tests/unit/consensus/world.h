@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { WORLD_ELECTION_MS = 500 };
+
 struct world_options {
     uint64_t seed; /* of cluster id and election jitter */
     bool apply_each;
