@@ -65,7 +65,7 @@ def _vertx(data: Data) -> str:
 def _floors(data: Data) -> str:
     return table(["p50 relative to the floor", *(MANAGERS[name] for name in vertx.FLOOR_NODES)],
                  [[what, *(digits(data["vertx"][load + " floor_ratio"][name]) for name in vertx.FLOOR_NODES)]
-                  for load, what in vertx.WRITES.items()])
+                  for load, what in vertx.COMPARED.items()])
 
 
 def _scale(data: Data) -> str:
