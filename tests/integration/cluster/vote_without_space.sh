@@ -31,10 +31,14 @@ equal 'another member is the primary' true "$([ "$primary" != 3 ] && echo true)"
 vxc map put kept first value || give_up 'a value can be put'
 eventually members_agree || give_up 'all members have it'
 
+# Pause the member while the disk fills. Otherwise it deletes a log segment as soon as space is low,
+# and the file system may free those blocks only after the last write below.
+kill -STOP "${member_pids[3]}"
 sync -f "$disk"
 cp -r --reflink=always "$disk/data" "$disk/copy"
 fallocate -l $(($(df --output=avail -B 1M "$disk" | tail -n 1) - 1))M "$disk/balloon"
 dd if=/dev/zero of="$disk/rest" bs=4k status=none 2>/dev/null
+kill -CONT "${member_pids[3]}"
 member_kill "$primary"
 
 # Two of three are left, and one of them cannot vote.
@@ -52,6 +56,7 @@ says_why() {
     grep -qi '^vxcd: .*no space' "$work/3.log"
 }
 check 'a start without room ends with the reason' eventually says_why
+member_kill 3
 rm "$disk/balloon" "$disk/rest"
 member_start 3
 check 'it votes when there is room' members_elect
