@@ -101,18 +101,6 @@ void sites_operate(struct world *world)
 
 /* ---- recovery ---- */
 
-/* Like vxc, avoid a coordinator that has promised but never received the log. */
-static bool is_newer(const struct node *a, const struct node *b)
-{
-    const bool has_sites = vxc_fsm_format(a->fsm) >= VXC_FORMAT_SITES;
-
-    if (vxc_terms_share_epoch(node_term(a), node_term(b)) &&
-        has_sites != (vxc_fsm_format(b->fsm) >= VXC_FORMAT_SITES)) {
-        return has_sites;
-    }
-    return node_term(a) > node_term(b);
-}
-
 static struct node *newest_node(struct world *world)
 {
     struct node *newest = NULL;
@@ -120,7 +108,7 @@ static struct node *newest_node(struct world *world)
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
 
-        if (node->up && (newest == NULL || is_newer(node, newest))) {
+        if (node->up && (newest == NULL || node_term(node) > node_term(newest))) {
             newest = node;
         }
     }
@@ -128,6 +116,30 @@ static struct node *newest_node(struct world *world)
         sim_violation(world, "liveness: every node is fenced");
     }
     return newest;
+}
+
+static bool has_sites(const struct node *node)
+{
+    return vxc_fsm_format(node->fsm) >= VXC_FORMAT_SITES;
+}
+
+/* Like vxc, avoid a coordinator that has promised but never received the log. It can be the only
+ * member of its site that stored the promise. */
+static struct node *choose_coordinator(struct world *world)
+{
+    struct node *newest = newest_node(world);
+    struct node *best = NULL;
+
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        struct node *node = &world->nodes[id];
+
+        if (node->up && has_sites(node) && (best == NULL || node_term(node) > node_term(best)) &&
+            (vxc_terms_share_epoch(node_term(node), node_term(newest)) ||
+             world->sites->site_of[id] == world->sites->site_of[newest->id])) {
+            best = node;
+        }
+    }
+    return best != NULL ? best : newest;
 }
 
 /* A primary of the highest epoch number that any node knows; NULL if none is elected in time. */
@@ -165,7 +177,7 @@ static struct node *complete_failover(struct world *world)
         if (world->sites->promise_count == 0) {
             break;
         }
-        request_failover(&request, newest_node(world), flags);
+        request_failover(&request, choose_coordinator(world), flags);
         flags |= request_await(&request) == VXC_ELIMIT ? VXC_FAILOVER_WITHOUT_MAJORITY : 0;
         if (request.newer_member != 0 && world->nodes[request.newer_member].up) {
             request_failover(&request, &world->nodes[request.newer_member], flags);
