@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 /* UINT64_MAX: there is no such file, or it names no limit. */
@@ -125,4 +126,12 @@ uint64_t vxc_machine_memory_used(void)
     resident = strtoull(at, &at, 10);
     return (resident - vxc_min_u64(resident, strtoull(at, NULL, 10))) *
            (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+bool vxc_machine_allow_huge_pages(bool allowed)
+{
+    const bool was_allowed = prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) == 0;
+
+    return allowed != was_allowed &&
+           prctl(PR_SET_THP_DISABLE, allowed ? 0UL : 1UL, 0UL, 0UL, 0UL) == 0;
 }

@@ -2,6 +2,7 @@
 #ifndef VXC_BASE_MACHINE_H
 #define VXC_BASE_MACHINE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Bytes of memory that the process may use: those of the machine, or fewer where a container or a
@@ -14,5 +15,9 @@ uint64_t vxc_machine_memory_limit(const char *proc, const char *cgroups);
 
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */
 uint64_t vxc_machine_memory_used(void);
+
+/* Sets whether this process may get new transparent huge pages; it keeps those that it has. Returns
+ * whether the setting changed. */
+bool vxc_machine_allow_huge_pages(bool allowed);
 
 #endif

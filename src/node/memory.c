@@ -23,6 +23,11 @@ enum {
     HISTORY_TRIM_BYTES = VXC_MIB, /* a smaller history is not worth trimming the heap for */
 };
 
+enum {
+    SPARSE_DIVISOR = 4, /* above 3, because overwrites keep up to three versions of a row */
+    SPARSE_PEAK_BYTES_MIN = 16 * VXC_MIB, /* a smaller heap has only a few huge pages */
+};
+
 void vxc_node_share_memory(struct vxc_node *n)
 {
     n->budget = vxc_budget_of(n->options.memory_mib << 20);
@@ -51,6 +56,27 @@ static void shrink_cache(struct vxc_node *n)
     n->memory.evicts = true;
 }
 
+/* The kernel collapses a range into a huge page even if only one of its pages is in use, which
+ * undoes a trim within minutes. Huge pages that the operator has disabled stay disabled. */
+static void adjust_huge_pages(struct vxc_node *n)
+{
+    struct vxc_table_stats stats;
+    uint64_t bytes;
+    bool is_sparse;
+
+    vxc_table_stats(n->table, &stats);
+    bytes = stats.clean_bytes + stats.dirty_bytes + stats.frozen_bytes;
+    n->memory.rows_peak = vxc_max_u64(n->memory.rows_peak, bytes);
+    is_sparse = n->memory.rows_peak >= SPARSE_PEAK_BYTES_MIN &&
+                bytes < n->memory.rows_peak / SPARSE_DIVISOR;
+    if (is_sparse && !n->memory.is_sparse) {
+        n->memory.paused_huge_pages = vxc_machine_allow_huge_pages(false);
+    } else if (!is_sparse && n->memory.paused_huge_pages) {
+        n->memory.paused_huge_pages = !vxc_machine_allow_huge_pages(true);
+    }
+    n->memory.is_sparse = is_sparse;
+}
+
 static uint64_t adjust_cache(struct vxc_node *n)
 {
     const uint64_t percent = n->budget.all / 100;
@@ -66,6 +92,7 @@ static uint64_t adjust_cache(struct vxc_node *n)
         return n->memory.evicts ? 0 : UINT64_MAX;
     }
     n->memory.looked_ms = now_ms;
+    adjust_huge_pages(n);
     used = vxc_machine_memory_used();
     if (used > SHRINK_PERCENT * percent && now_ms >= n->memory.trim_ms) {
         trim(n, now_ms);

@@ -100,6 +100,9 @@ struct vxc_node {
         uint64_t trim_ms;        /* no trim before */
         uint64_t history_due_ms; /* of the next expiry check */
         uint64_t history_peak;   /* bytes, since its memory was last returned */
+        uint64_t rows_peak;      /* bytes of rows in memory, since the start */
+        bool is_sparse;          /* most of those have been freed */
+        bool paused_huge_pages;
     } memory;
     struct {
         bool enabled;
