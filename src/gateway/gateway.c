@@ -228,7 +228,8 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
-        if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) == 0 &&
+        /* An unknown session may exist, in any namespace, by the time the command is applied. */
+        if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) != 0 ||
             !vxc_rights_show_session(caller, view.namespace_id)) {
             command.a = 0; /* there is none that the caller could see */
         }

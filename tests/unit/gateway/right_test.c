@@ -187,6 +187,31 @@ static void sessions_of_other_namespaces_are_not_shown(void **state)
     client_close(&other);
 }
 
+static void a_foreign_session_cannot_be_expired_while_it_opens(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m = message_of(VXC_KIND_SESSION_OPEN);
+    struct client c, other;
+    uint32_t open_id, expire_id;
+    uint64_t next_session;
+
+    SET_USER(w, "admin", {VXC_LEVEL_ADMIN, "shop", ""});
+    enter(w, &other, "other", "");
+    enter(w, &c, "shop", "admin." SECRET);
+    next_session = client_open_session(&c).session + 1;
+    open_id = client_send(&other, &m);
+    m = message_of(VXC_KIND_SESSION_EXPIRE);
+    m.session_expire.session = next_session;
+    expire_id = client_send(&c, &m);
+    world_commit(w);
+    client_expect(&c, expire_id, VXC_KIND_TRUTH_REPLY, &m);
+    assert_false(m.truth_reply.truth);
+    client_expect(&other, open_id, VXC_KIND_SESSION_REPLY, &m);
+    assert_int_equal(m.session_reply.session, next_session);
+    client_close(&c);
+    client_close(&other);
+}
+
 static void a_resumed_session_brings_the_rights_of_its_namespace(void **state)
 {
     struct world *w = *state;
@@ -419,6 +444,7 @@ int main(void)
         TEST(a_prefix_is_for_names_that_begin_so),
         TEST(one_foreign_name_refuses_a_transaction),
         TEST(sessions_of_other_namespaces_are_not_shown),
+        TEST(a_foreign_session_cannot_be_expired_while_it_opens),
         TEST(a_resumed_session_brings_the_rights_of_its_namespace),
         TEST(a_changed_user_comes_again),
         TEST(a_certificate_says_who_it_is),
