@@ -76,4 +76,5 @@ set(embedded REQUIRES build.static_full ${embedded})
 vxc_add_test(java.embedded.full TIER packaging COST 30 ${embedded} tests/java/embedded/basic)
 vxc_add_test(java.embedded.stress TIER packaging COST 60 SLOTS 6 ${embedded} tests/java/embedded/stress)
 vxc_add_test(java.embedded.builds TIER packaging COST 90 LOCK maven ${embedded} tests/java/embedded/builds)
-vxc_add_test(java.embedded.install TIER packaging COST 120 LOCK maven ${embedded} tests/java/embedded/install)
+vxc_add_test(java.embedded.install TIER packaging COST 300 SLOTS 3 TIMEOUT 1800 LOCK maven
+    ${embedded} tests/java/embedded/install)
