@@ -20,12 +20,14 @@ is_refused() {
     grep 'does not fit.*disk space' "$work/err" && [ "$(vxc map size "$1")" = "$size" ]
 }
 
+# The node deletes old log segments once the disk is full, so the last fill must come after that.
 fill() {
-    entries 5 | vxc -q map import "filler$((fillers++))" - 2>/dev/null
-    [ "$(status_value disk_headroom_bytes)" = 0 ]
+    local segments=("$disk"/data/log/*.log)
+    cat /dev/zero >>"$disk/balloon" 2>/dev/null
+    [ "${#segments[@]}" = 1 ] && [ "$(status_value disk_headroom_bytes)" = 0 ]
 }
 
-disk=$work/disk fillers=0
+disk=$work/disk
 mkdir "$disk"
 mount -t tmpfs -o size=400m none "$disk" || give_up 'a small disk' 'cannot mount a tmpfs: this test needs root'
 at_exit "umount '$disk' 2>/dev/null"
@@ -34,7 +36,6 @@ entries 5 | vxc -q map import small - || give_up 'a small map is written'
 entries 100 | vxc -q map import medium - || give_up 'a medium map is written'
 entries 800 | vxc -q map import large - || give_up 'a large map is written'
 vxc -q status --checkpoint >/dev/null
-dd if=/dev/zero of="$disk/balloon" bs=1M >/dev/null 2>&1
 wait_until "$hang_seconds" fill || give_up 'the disk is full'
 
 check 'a larger replacement is refused' is_refused medium 150
