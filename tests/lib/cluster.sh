@@ -112,6 +112,13 @@ members_elect() {
     wait_until "$hang_seconds" members_find_primary
 }
 
+# member_is_or_becomes_primary ID: one attempt, for wait_until. A transfer to the primary is an error.
+member_is_or_becomes_primary() {
+    [ "$(member_value "$1" role)" = primary ] || {
+        vxc -q member transfer "$1" && [ "$(member_value "$1" role)" = primary ]
+    }
+}
+
 # Has every member that is up applied as much as the primary?
 members_agree() {
     local id want applied

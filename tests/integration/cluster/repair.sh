@@ -160,7 +160,7 @@ number=$(find "$work/$backup" -name 'state.damaged-*' | wc -l)
 ended 'a backup meets a damaged row' "$backup" $((number + 1))
 
 cold "$backup"
-check 'it becomes the primary' vxc member transfer "$backup"
+check 'it becomes the primary' wait_until "$hang_seconds" member_is_or_becomes_primary "$backup"
 rot "$backup" 'the value of read as it was'
 if answer=$(vxc map get m read 2>&1); then # from another one, when it ended first
     equal 'a primary meets a damaged row: the reader gets what was written' 'the value of read as it was' "$answer"

@@ -182,7 +182,10 @@ equal 'the cluster id is pinned' "$id true" "$(admin status -o json | jq -r '"\(
 check 'the Job runs again' run_job users
 check 'and has changed the grants' application -n stock map put m k v
 
-check 'a pod that is to be removed is the primary' admin member transfer "$(member_id 4)"
+is_or_becomes_primary() { # MEMBER; a transfer to the primary is an error
+    [ "$(admin status -o json | jq .primary_id)" = "$1" ] || admin member transfer "$1"
+}
+eventually 'a pod that is to be removed is the primary' is_or_becomes_primary "$(member_id 4)"
 check 'the primary role moves to the first pod' admin member transfer "$(member_id 0)"
 for pod in 4 3; do
     check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")"

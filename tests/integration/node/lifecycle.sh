@@ -94,7 +94,7 @@ for id in 4 5; do
     VERTX_CLUSTER_ENDPOINTS+=,$(sites_endpoints "$id")
     check "member $id is added" vxc --timeout "${hang_seconds}s" member add --id "$id" "$(sites_endpoints "$id")"
 done
-check 'member 4 becomes the primary' wait_until "$hang_seconds" vxc member transfer 4
+check 'member 4 becomes the primary' wait_until "$hang_seconds" member_is_or_becomes_primary 4
 for id in 1 2; do
     check "member $id is removed" wait_until "$hang_seconds" vxc member remove "$id" --yes
     member_kill "$id"

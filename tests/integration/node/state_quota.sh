@@ -62,7 +62,7 @@ large=$(member_beside "$primary")
 member_stop "$large"
 member_start "$large" --state-quota 4M
 check 'the quota of the primary counts' is_refused put_bytes k $((2 * MIB))
-check 'another member becomes the primary' wait_until "$hang_seconds" vxc -q member transfer "$large"
+check 'another member becomes the primary' wait_until "$hang_seconds" member_is_or_becomes_primary "$large"
 check 'then its quota counts' put_bytes k $((2 * MIB))
 members_are_alike 'different quotas'
 finish

@@ -35,8 +35,11 @@ class ReleasedMapChangesIT extends MapChanges {
         assertUnsupported(OLD_PRIMARY);
         upgrade(nodes[0]);
         upgrade(nodes[1]);
-        Wait.until("an upgraded member is the primary", () -> of(client.cluster().transferPrimary(1)
-                .handle((done, failure) -> failure == null)));
+        Wait.until("an upgraded member is the primary", () -> {
+            of(client.cluster().transferPrimary(1).exceptionally(failure -> null)); // it may be the primary already
+            of(client.map("m").size()); // only the primary serves reads
+            return client.server().nodeId() == 1;
+        });
         assertUnsupported("runs an older release");
         upgrade(nodes[2]);
         Changes changes = watchOnceSupported(MAP.withChanges(true));
