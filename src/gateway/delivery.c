@@ -46,6 +46,11 @@ void vxc_delivery_stop(struct vxc_caller *caller)
     }
 }
 
+void vxc_delivery_on_identity_change(struct vxc_caller *caller)
+{
+    caller->outbound.predates_identity = vxc_delivery_is_behind(caller);
+}
+
 void vxc_delivery_free(struct vxc_caller *caller)
 {
     struct vxc_outbound *o = &caller->outbound;
@@ -185,8 +190,8 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    /* The queue of an outdated caller predates the change, but such a list would be built now. */
-    if (status == VXC_FEED_EVENT && caller->is_outdated && delivery.as_list &&
+    /* The event was permitted at its index, but such a list is built from the current state. */
+    if (status == VXC_FEED_EVENT && o->predates_identity && delivery.as_list &&
         delivery.event->kind == VXC_WATCH_REGISTRATIONS) {
         *rv = VXC_EDENIED;
     } else if (status == VXC_FEED_EVENT) {
@@ -223,7 +228,9 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
     if (rv != 0) {
         vxc_delivery_cut(caller, rv,
-                         rv == VXC_EDENIED ? caller->leave_reason : "cannot encode an event");
+                         rv != VXC_EDENIED     ? "cannot encode an event"
+                         : caller->is_outdated ? caller->leave_reason
+                                               : "the user of the connection changed; reconnect");
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {
@@ -257,6 +264,7 @@ static void visit(struct vxc_caller *caller, uint64_t work_max)
     }
     if (status == VXC_FEED_EMPTY) {
         o->slowest_ms = 0;
+        o->predates_identity = false;
     } else if (!o->awaits_room) {
         vxc_subscriber_set_ready(o->subscriber, false);
     }

@@ -121,6 +121,7 @@ struct vxc_outbound {
     bool reply_merges;                 /* the reply being made may */
     bool is_cut;                       /* events were dropped: nothing more may be sent */
     bool awaits_room;                  /* its socket is full */
+    bool predates_identity;            /* the queue was permitted to a previous identity */
     uint64_t taken_bytes;              /* by the socket, when last seen to change … */
     uint64_t taken_ms;                 /* … and when that was */
     uint64_t slowest_ms;               /* for which it has throttled producers since it caught up */
@@ -535,6 +536,8 @@ void vxc_push_trim(struct vxc_gateway *gateway);
 /* The caller receives the events of this session from now on, or no further ones. */
 void vxc_delivery_start(struct vxc_caller *caller, uint64_t session);
 void vxc_delivery_stop(struct vxc_caller *caller);
+/* The caller's identity has changed: what is queued may no longer read the state. */
+void vxc_delivery_on_identity_change(struct vxc_caller *caller);
 /* Drops all that is queued: the connection is closed, or must be. */
 void vxc_delivery_free(struct vxc_caller *caller);
 /* The same, and closes the connection. The client resumes its session and misses nothing. */

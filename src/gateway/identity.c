@@ -334,6 +334,7 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
                              : vxc_levels_at(caller, caller->namespace_id);
         if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
             vxc_lease_detach(caller);
+            vxc_delivery_on_identity_change(caller);
         }
     }
 }

@@ -184,6 +184,7 @@ static void outdate(struct vxc_caller *caller, const char *why)
         vxc_session_note_permitted(caller);
         vxc_lease_detach(caller);
     }
+    vxc_delivery_on_identity_change(caller);
     caller->is_outdated = true;
     vxc_slot_release(caller);
     caller->levels = caller->legacy = (struct vxc_levels){0};

@@ -7,7 +7,7 @@ foreach(function propose read is_primary is_ready status members add_standby pro
 endforeach()
 vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
-vxc_test(gateway delivery SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+vxc_test(gateway delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
 foreach(name right revocation)

@@ -1,5 +1,5 @@
 /* The order of events and replies on a connection, coalescing, and watchers that fall behind. */
-#include "gateway_fixture.h"
+#include "user_fixture.h"
 
 #include "base/limits.h"
 #include "fsm/feed.h"
@@ -155,6 +155,76 @@ static void the_last_list_of_a_turn_is_told_and_before_the_replies(void **state)
     expect_added(&node, ids[0]);
     client_close(&node);
     client_close(&other);
+}
+
+static void say_hello_unread(struct client *c, const char *token)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+
+    m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
+    m.hello.token = text(token);
+    (void)client_send(c, &m);
+    world_commit(c->world);
+}
+
+/* A queued list is built when it is sent, so it would show what was added after the revocation. */
+static void a_queued_list_is_not_built_after_the_identity_changed(void **state)
+{
+    static const char *const next_tokens[] = {NULL, "guest." SECRET, "shop." OTHER};
+    struct world *w = *state;
+    struct client admin;
+
+    SET_USER(w, "guest", {VXC_LEVEL_READ, "elsewhere", ""});
+    (void)open_watcher(w, &admin);
+    for (unsigned i = 0; i < sizeof next_tokens / sizeof *next_tokens; i++) {
+        struct client c;
+
+        SET_USER(w, "shop", {VXC_LEVEL_READ, "", ""});
+        enter(w, &c, "", "shop." SECRET);
+        (void)client_open_session(&c);
+        watch(w, &c, VXC_WATCH_REGISTRATIONS, "");
+        choked = c.conn;
+        (void)add(&admin, "news", 2 * i, SMALL);
+        world_commit(w);
+        if (next_tokens[i] != NULL) {
+            say_hello_unread(&c, next_tokens[i]);
+        }
+        SET_USER(w, "shop", {VXC_LEVEL_READ, "elsewhere", ""});
+        (void)add(&admin, "news", 2 * i + 1, SMALL);
+        world_commit(w);
+        unchoke(&c);
+        client_expect_nothing(&c);
+        assert_null(c.conn);
+        client_close(&c);
+    }
+    client_close(&admin);
+}
+
+static void a_new_identity_gets_lists_once_the_queue_has_drained(void **state)
+{
+    struct world *w = *state;
+    struct client c, admin;
+    struct vxc_message m;
+
+    SET_USER(w, "shop", {VXC_LEVEL_READ, "", ""});
+    (void)open_watcher(w, &admin);
+    client_open(w, &c);
+    (void)client_open_session(&c);
+    watch(w, &c, VXC_WATCH_MAP, "m");
+    choked = c.conn;
+    (void)put(&admin);
+    world_commit(w);
+    say_hello_unread(&c, "shop." SECRET);
+    unchoke(&c);
+    client_expect(&c, 0, VXC_KIND_EVENT_DATA, &m);
+    client_expect(&c, c.request_id, VXC_KIND_HELLO_REPLY, &m);
+    (void)client_open_session(&c);
+    watch(w, &c, VXC_WATCH_REGISTRATIONS, "");
+    (void)add(&admin, "news", 0, SMALL);
+    world_commit(w);
+    (void)expect_list(&c, "news", 1);
+    client_close(&c);
+    client_close(&admin);
 }
 
 static void a_read_comes_behind_what_it_shows_and_before_what_it_does_not(void **state)
@@ -716,6 +786,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(the_last_list_of_a_turn_is_told_and_before_the_replies),
+        test(a_queued_list_is_not_built_after_the_identity_changed),
+        test(a_new_identity_gets_lists_once_the_queue_has_drained),
         test(a_read_comes_behind_what_it_shows_and_before_what_it_does_not),
         test(a_read_that_waits_for_its_round_comes_behind_newer_lists),
         test(other_events_keep_their_place),
