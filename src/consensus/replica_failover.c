@@ -30,6 +30,7 @@ struct tally {
     uint64_t silent_ms;                          /* the lowest */
     uint64_t term;                               /* the highest of any member */
     uint64_t configured_epoch;                   /* likewise */
+    uint64_t site_epoch;                         /* the highest of those that take part */
     uint64_t rival;                              /* another coordinator; 0 = none */
 };
 
@@ -150,6 +151,7 @@ bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
 static void count_participant(struct tally *t, const struct vxc_survey_answer *a)
 {
     t->ids[t->count++] = (uint32_t)a->id;
+    t->site_epoch = vxc_max_u64(t->site_epoch, vxc_term_epoch(a->result.term));
     if (t->best == NULL || vxc_survey_is_more_recent(&a->result, &t->best->result)) {
         t->best = a;
     }
@@ -215,6 +217,14 @@ static bool missed_switchover(const struct vxc_replica *replica, const struct ta
            !VXC_PLANTED(failover_missed_switchover);
 }
 
+/* Members of this site have promised a later epoch that none has begun, and so no longer vote in
+ * this node's. */
+static bool is_blocked_by_promises(const struct vxc_replica *replica, const struct tally *t)
+{
+    return replica->leader == 0 && t->site_epoch > vxc_term_epoch(replica->vote.term) &&
+           t->site_epoch > t->configured_epoch;
+}
+
 static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
 {
     /* The configuration is outdated by a promise, or may never elect a primary. */
@@ -240,7 +250,8 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
         return vxc_error_set(err, VXC_ELOCKED,
                              "another failover was started at the same time; see vxc site status");
     }
-    if (!missed_switchover(replica, t) && check_not_active(replica, err) != 0) {
+    if (!missed_switchover(replica, t) && !is_blocked_by_promises(replica, t) &&
+        check_not_active(replica, err) != 0) {
         return VXC_EEXISTS;
     }
     if (replica->leader != 0 && t->silent_ms < window &&

@@ -2,6 +2,8 @@
 #include "sites.h"
 #include "unwritable.h"
 
+#include "consensus/replica_internal.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -356,6 +358,35 @@ static void a_completed_failover_is_not_repeated_without_a_quorum(void **state)
     start_node(&c, 2);
     assert_false(status_of(&c, 2).failover_incomplete);
     assert_int_equal(fail_over(&c, 2, "b", VXC_FAILOVER_WITHOUT_MAJORITY), VXC_EEXISTS);
+    cluster_destroy(&c);
+}
+
+/* The member accepts a second failover whose survey had ended before the first one completed. */
+static void promise_next_epoch(struct cluster *c, uint64_t id)
+{
+    const struct vxc_peer_survey survey = {.promise_term = vxc_epoch_first_term(3, 1) + 1};
+
+    (void)vxc_replica_on_survey(c->worlds[id].replica, 4, &survey);
+    turns(c, 3 * SECOND);
+    assert_true(status_of(c, id).failover_incomplete);
+}
+
+static void any_member_repeats_a_failover_that_has_cost_the_site_its_quorum(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbb");
+    crash(&c, 1);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    promise_next_epoch(&c, 4);
+    put(&c, primary(&c), "k", "kept");
+    assert_int_equal(fail_over(&c, 2, "b", 0), VXC_EEXISTS);
+    assert_int_equal(fail_over(&c, 3, "b", 0), VXC_EEXISTS);
+    promise_next_epoch(&c, 3);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    settle(&c);
+    has(&c, 4, "k", "kept");
     cluster_destroy(&c);
 }
 
@@ -738,6 +769,7 @@ int main(void)
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_elected_no_primary_can_be_repeated),
         cmocka_unit_test(a_completed_failover_is_not_repeated_without_a_quorum),
+        cmocka_unit_test(any_member_repeats_a_failover_that_has_cost_the_site_its_quorum),
         cmocka_unit_test(a_member_that_missed_the_survey_does_not_start_the_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
         cmocka_unit_test(a_member_that_knows_only_the_new_term_repeats_no_failover),
