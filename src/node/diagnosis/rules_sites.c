@@ -20,9 +20,20 @@ static bool epoch_removed(const struct vxc_subject *s, struct vxc_finding *f)
                s->node->id, s->status->epoch, s->cluster->topology.epoch);
 }
 
+/* The node has promised a later epoch than the one in which its site became active. It ignores the
+ * primary, and the site refuses another failover. */
+static bool is_stranded(const struct vxc_subject *s)
+{
+    const struct vxc_topology *t = &s->cluster->topology;
+
+    return s->status->failover_incomplete && t->source->is_primary && t->voting_sites == 1 &&
+           vxc_term_epoch((uint64_t)s->status->term) > t->epoch &&
+           strcmp(t->source->site, s->status->site) == 0;
+}
+
 static bool epoch_behind(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    return is_in_old_epoch(s, true) &&
+    return is_in_old_epoch(s, true) && !is_stranded(s) &&
            SET(f->cause, "still in epoch %" PRIu64 ", and has not caught up with epoch %" PRIu64,
                s->status->epoch, s->cluster->topology.epoch);
 }
@@ -42,6 +53,14 @@ static bool sites_diverged(const struct vxc_subject *s, struct vxc_finding *f)
 
 static bool failover_incomplete(const struct vxc_subject *s, struct vxc_finding *f)
 {
+    if (is_stranded(s)) {
+        f->advice = "replace it (see docs/operators/operations.md, Replace a member)";
+        return SET(f->command, "vxc member remove %" PRIu64, s->node->id) &&
+               SET(f->cause,
+                   "cannot follow the primary: it accepted another failover to site %s, which "
+                   "was interrupted",
+                   s->status->site);
+    }
     return s->status->failover_incomplete && s->status->epoch == s->cluster->topology.epoch &&
            !sites_diverged(s, f) && SET(f->command, "vxc site failover %s", s->status->site) &&
            SET(f->cause, "an incomplete failover to site %s", s->status->site);

@@ -132,6 +132,11 @@ def failed_over(sites):
     return Cluster(sites).set(None, {"epoch": 2, "last_failover": {"site": "a"}})
 
 
+def stranded(applied_epoch):
+    """Node 3 has accepted a failover to epoch 3 that its site, active in epoch 2, never completed."""
+    return failed_over("AAA").set([3], {"failover_incomplete": True, "term": 2 << 44, "epoch": applied_epoch})
+
+
 def restored_twice(cluster):
     cluster.nodes[2] = cluster.nodes[1] | {"cluster_id": "f" * 32}
     return cluster
@@ -174,6 +179,9 @@ CASES = [
     ("epoch_behind", failed_over("AAA").set([3], {"epoch": 1})),
     ("sites_diverged", failed_over("AAA").set([3], {"last_failover": {"site": "b"}})),
     ("failover_incomplete", Cluster("AAAb").set([4], {"failover_incomplete": True})),
+    ("failover_incomplete", stranded(2), "cannot follow"),
+    ("failover_incomplete", stranded(1), "cannot follow"),
+    ("epoch_behind", stranded(1).set([3], {"term": 1 << 44})),
     ("site_lagging", site_lag(T["SITE_LAG_MS"] + 1)),
     ("site_lagging", site_lag(None), "is unknown"),
     ("site_members_unused", failed_over("Aaa")),

@@ -188,6 +188,8 @@ static struct node *complete_failover(struct world *world)
         }
         if (request.code == VXC_ENOTFOUND && node_primary(world) != NULL) {
             discard(request.node); /* a new member that has crashed before it stored its site */
+        } else if (request.code == VXC_EEXISTS && node_primary(world) != NULL) {
+            discard(newest_node(world)); /* it has promised a later epoch; vxc check says so */
         }
     }
     sim_violation(world, "liveness: no primary in epoch %" PRIu64 " after healing",
