@@ -49,6 +49,7 @@ struct tail {
 struct promise {
     uint64_t term;
     unsigned site;
+    node_set members; /* of the site, as the first node to promise knew them */
     bool has_started;
     uint64_t kept_term; /* of the entry before the epoch; valid with has_started */
 };

@@ -3,6 +3,8 @@
 #include "../witness.h"
 #include "base/check.h"
 
+#include "consensus/replica_internal.h"
+
 #include <inttypes.h>
 
 enum { ROUNDING_MS = 3 };
@@ -42,6 +44,18 @@ static struct promise *find_promise(struct sites *sites, uint64_t term)
     return NULL;
 }
 
+static node_set known_site_members(const struct node *node)
+{
+    uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_replica_site_members(node->replica, node->id, ids);
+    node_set members = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        members |= node_bit(&node->world->nodes[ids[i]]);
+    }
+    return members;
+}
+
 void sites_on_turn(struct node *node)
 {
     struct sites *sites = node->world->sites;
@@ -58,8 +72,8 @@ void sites_on_turn(struct node *node)
     vxc_check(sites->promise_count < PROMISES_MAX);
     vxc_replica_status(node->replica, &status);
     sim_trace(node->world, SIM_TRACE_PROMISE, node->id, status.term, status.voted_for, 0);
-    sites->promises[sites->promise_count++] =
-        (struct promise){.term = status.term, .site = sites->site_of[node->id]};
+    sites->promises[sites->promise_count++] = (struct promise){
+        .term = status.term, .site = sites->site_of[node->id], .members = known_site_members(node)};
     charge(&node->world->nodes[status.voted_for]);
     if (status.voted_for == node->id) {
         survivors_on_promise(node);
@@ -139,6 +153,14 @@ static bool is_same_site(const struct world *world, const struct promise *a,
            (world->counts.rival_epochs == 0 || vxc_terms_share_epoch(a->kept_term, b->kept_term));
 }
 
+/* False if one side was cut off while so many members of its site were added or removed that each
+ * side has a majority of the members that it knows. */
+static bool majorities_intersect(node_set a, node_set b)
+{
+    return (__builtin_popcount(a) / 2 + 1) + (__builtin_popcount(b) / 2 + 1) >
+           __builtin_popcount(a | b);
+}
+
 static void check_unique(struct world *world, struct promise *promise)
 {
     struct sites *sites = world->sites;
@@ -151,7 +173,8 @@ static void check_unique(struct world *world, struct promise *promise)
             vxc_term_epoch(other->term) != vxc_term_epoch(promise->term)) {
             continue;
         }
-        if (is_same_site(world, other, promise) && !sites->waived_majority[promise->site]) {
+        if (is_same_site(world, other, promise) && !sites->waived_majority[promise->site] &&
+            majorities_intersect(other->members, promise->members)) {
             sim_violation(world, "failover: site %s starts epoch %" PRIu64 " twice",
                           site_name(promise->site), vxc_term_epoch(promise->term));
         }
