@@ -42,13 +42,23 @@ static bool sites_diverged(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
     const char *site = t->source->failover_site, *own = s->status->failover_site;
+    const uint64_t term = (uint64_t)t->source->term, own_term = (uint64_t)s->status->term;
 
-    return s->status->epoch == t->epoch && site[0] != '\0' && own[0] != '\0' &&
-           strcmp(site, own) != 0 &&
+    if (s->status->epoch != t->epoch || site[0] == '\0' || own[0] == '\0') {
+        return false;
+    }
+    if (strcmp(site, own) != 0) {
+        return SET(f->cause,
+                   "sites %s and %s both started epoch %" PRIu64 " and have diverged: node %" PRIu64
+                   " follows the latter",
+                   site, own, t->epoch, s->node->id);
+    }
+    return vxc_term_epoch(term) == t->epoch && vxc_term_epoch(own_term) == t->epoch &&
+           !vxc_terms_share_epoch(term, own_term) &&
            SET(f->cause,
-               "sites %s and %s both started epoch %" PRIu64 " and have diverged: node %" PRIu64
-               " follows the latter",
-               site, own, t->epoch, s->node->id);
+               "two parts of site %s both started epoch %" PRIu64
+               " and have diverged: node %" PRIu64 " is not on the side of node %" PRIu64,
+               site, t->epoch, s->node->id, t->source->node_id);
 }
 
 static bool failover_incomplete(const struct vxc_subject *s, struct vxc_finding *f)
@@ -155,7 +165,7 @@ const struct vxc_rule vxc_site_rules[] = {
     {"epoch_behind", "sites", "sites", VXC_WARNING, VXC_PER_NODE, 0, epoch_behind,
      "in an old epoch", "check its connection to the primary", "vxc member list"},
     {"sites_diverged", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, VXC_RULE_SPLIT, sites_diverged,
-     "diverged", "stop one of the sites (see docs/operators/recovery.md, Split brain), then check",
+     "diverged", "stop one of the sides (see docs/operators/recovery.md, Split brain), then check",
      "vxc site status"},
     {"failover_incomplete", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, 0, failover_incomplete,
      "incomplete failover", "repeat the failover", ""},

@@ -178,6 +178,8 @@ CASES = [
     ("epoch_removed", without_node_4(failed_over("AAAb")).set([4], {"epoch": 1})),
     ("epoch_behind", failed_over("AAA").set([3], {"epoch": 1})),
     ("sites_diverged", failed_over("AAA").set([3], {"last_failover": {"site": "b"}})),
+    ("sites_diverged", failed_over("AAA").set(None, {"term": 1 << 44}).set([3], {"term": 1 << 44 | 1 << 43}), "parts"),
+    ("", failed_over("AAA").set(None, {"term": 1 << 44 | 2}).set([3], {"term": 1 << 44 | 1})),
     ("failover_incomplete", Cluster("AAAb").set([4], {"failover_incomplete": True})),
     ("failover_incomplete", stranded(2), "cannot follow"),
     ("failover_incomplete", stranded(1), "cannot follow"),
