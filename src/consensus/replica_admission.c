@@ -325,6 +325,10 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_admission *a = &replica->admission;
 
     expire_backoff(replica, now_ms);
+    /* Otherwise the wait counts as an unresponsive disk, and the log is not truncated. */
+    if (!vxc_replica_log_is_blocked(replica) && vxc_log_is_out_of_space(replica->options.log)) {
+        vxc_replica_back_off(replica, VXC_ENOSPC);
+    }
     update_quorum(replica, now_ms);
     if (a->quorum == VXC_SHORTAGE_NONE) {
         a->quorum_base = 0;

@@ -102,6 +102,10 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
  * poll() when one is. Called once per loop turn. */
 int vxc_log_flush(struct vxc_log *log);
 
+/* Flushed entries wait for disk space, and no write is in flight. This can begin after a flush that
+ * succeeded: when earlier writes complete, or when the next segment cannot be created. */
+bool vxc_log_is_out_of_space(const struct vxc_log *log);
+
 /* Readable when poll() has something to do. */
 int vxc_log_fd(const struct vxc_log *log);
 

@@ -244,17 +244,20 @@ static void issue_all(struct vxc_log *log)
     log_issue(log);
 }
 
+bool vxc_log_is_out_of_space(const struct vxc_log *log)
+{
+    /* One that waits for the activation of its segment will be written soon. */
+    return log->units_issued < log->units_flushed && log->units_issued == log->units_durable &&
+           log_segment_is_full(log, 0);
+}
+
 int vxc_log_flush(struct vxc_log *log)
 {
     if (log->read_only) {
         return VXC_EREADONLY;
     }
     issue_all(log);
-    /* One that waits for the activation of its segment will be written soon. */
-    return log->units_issued < log->units_end && log_segment_is_full(log, 0) &&
-                   log->units_issued == log->units_durable
-               ? VXC_ENOSPC
-               : 0;
+    return vxc_log_is_out_of_space(log) ? VXC_ENOSPC : 0;
 }
 
 /* ---- completion ---- */

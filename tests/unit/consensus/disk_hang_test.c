@@ -1,6 +1,7 @@
 /* A disk that hangs fails nothing, it only does not answer: who is primary then, and who may be. */
 #include "cluster.h"
 #include "consensus/disk_watch.h"
+#include "consensus/replica_internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,6 +29,16 @@ uint64_t __wrap_vxc_log_durable_index(const struct vxc_log *log)
         }
     }
     return __real_vxc_log_durable_index(log);
+}
+
+/* This log finds no space for its entries, although their flush succeeded. */
+static const struct vxc_log *full_log;
+
+__typeof__(vxc_log_is_out_of_space) __wrap_vxc_log_is_out_of_space;
+
+bool __wrap_vxc_log_is_out_of_space(const struct vxc_log *log)
+{
+    return log == full_log;
 }
 
 static void hang(const struct cluster *c, uint64_t id)
@@ -210,6 +221,28 @@ static void a_node_alone_waits_for_its_disk(void **state)
     cluster_destroy(&c);
 }
 
+/* A node does not truncate the log of a disk that hangs, so the entries would wait forever. */
+static void entries_that_wait_for_space_are_not_a_hung_disk(void **state)
+{
+    struct cluster c;
+    struct write write;
+
+    (void)state;
+    cluster_create_of(&c, 1);
+    put(&c, primary(&c), "k", "old");
+    hang(&c, 1);
+    assert_int_equal(world_put(&c.worlds[1], &write, "k", vxc_slice_of_string("new")), 0);
+    turns(&c, 2);
+    full_log = c.worlds[1].log;
+    turns(&c, HANG_TURNS);
+    const bool hangs = c.worlds[1].replica->disk.hangs;
+    full_log = NULL;
+    answer(1);
+    wait_for(&c, &write, 0);
+    cluster_destroy(&c);
+    assert_false(hangs);
+}
+
 static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **state)
 {
     struct vxc_disk_watch watch;
@@ -259,6 +292,7 @@ int main(void)
         cmocka_unit_test(a_backup_whose_disk_hangs_neither_votes_nor_is_elected),
         cmocka_unit_test(a_backup_whose_disk_hangs_is_not_counted_upon),
         cmocka_unit_test(a_node_alone_waits_for_its_disk),
+        cmocka_unit_test(entries_that_wait_for_space_are_not_a_hung_disk),
         cmocka_unit_test(trouble_is_told_once_when_it_begins_and_once_when_it_ends),
         cmocka_unit_test(a_process_that_was_stopped_blames_no_disk),
     };
