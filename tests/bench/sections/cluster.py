@@ -5,7 +5,7 @@ import figures
 import floor_probe
 import turns
 from clusters import EtcdCluster, VxcdCluster, ZookeeperCluster
-from programs import age_log, quiesce
+from programs import BenchError, age_log, quiesce
 
 NAME, TITLE = "cluster", "Three nodes compared with etcd and ZooKeeper"
 PEERS = {"etcd": EtcdCluster, "zookeeper": ZookeeperCluster}
@@ -13,6 +13,7 @@ KEYS, VALUE_SIZE, WARM_UP_SECONDS = 100_000, 256, 5
 SECONDS = {"put": 4, "get": 2}
 LOADS = [(1, 1), (4, 4), (8, 32), (16, 64)]  # connections, requests under way on each
 OPERATIONS = [("put", "durable puts"), ("get", "linearizable gets")]
+ZOOKEEPER_RETRIES = 3  # per turn; each timeout costs 20 s
 
 
 def _warm_up(ctx, cluster):
@@ -31,6 +32,17 @@ def _run(ctx, cluster, op, connections, pipeline):
     if isinstance(cluster, VxcdCluster) and op == "put" and connections * pipeline == 1:
         run |= floor_probe.compare(ctx, run, nodes=3, seconds=seconds, size=VALUE_SIZE)
     return run
+
+
+def _run_with_retries(ctx: Any, cluster: Any, op: str, connections: int, pipeline: int) -> turns.Run:
+    """ZooKeeper 3.8.0 can stop responding to its only client (ZOOKEEPER-4537)."""
+    for _ in range(ZOOKEEPER_RETRIES if isinstance(cluster, ZookeeperCluster) and connections == 1 else 0):
+        try:
+            return _run(ctx, cluster, op, connections, pipeline)
+        except BenchError as error:
+            ctx.step("repeating ZooKeeper's turn: %s" % error)
+            quiesce(cluster)
+    return _run(ctx, cluster, op, connections, pipeline)
 
 
 def _new_log(ctx: Any) -> turns.Run:
@@ -60,7 +72,7 @@ def measure(ctx):
             for run in range(ctx.runs):
                 ctx.step("%s, %d x %d, run %d of %d" % (op, connections, pipeline, run + 1, ctx.runs))
                 for cluster in clusters:
-                    row["runs"][cluster.NAME].append(_run(ctx, cluster, op, connections, pipeline))
+                    row["runs"][cluster.NAME].append(_run_with_retries(ctx, cluster, op, connections, pipeline))
             rows.append(row)
     versions = {cluster.NAME: cluster.version() for cluster in clusters[1:]}
     for cluster in clusters:
