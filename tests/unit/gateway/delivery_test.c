@@ -157,16 +157,6 @@ static void the_last_list_of_a_turn_is_told_and_before_the_replies(void **state)
     client_close(&other);
 }
 
-static void say_hello_unread(struct client *c, const char *token)
-{
-    struct vxc_message m = message_of(VXC_KIND_HELLO);
-
-    m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
-    m.hello.token = text(token);
-    (void)client_send(c, &m);
-    world_commit(c->world);
-}
-
 /* A queued list is built when it is sent, so it would show what was added after the revocation. */
 static void a_queued_list_is_not_built_after_the_identity_changed(void **state)
 {
@@ -187,7 +177,7 @@ static void a_queued_list_is_not_built_after_the_identity_changed(void **state)
         (void)add(&admin, "news", 2 * i, SMALL);
         world_commit(w);
         if (next_tokens[i] != NULL) {
-            say_hello_unread(&c, next_tokens[i]);
+            (void)send_hello(&c, "", next_tokens[i]);
         }
         SET_USER(w, "shop", {VXC_LEVEL_READ, "elsewhere", ""});
         (void)add(&admin, "news", 2 * i + 1, SMALL);
@@ -214,7 +204,7 @@ static void a_new_identity_gets_lists_once_the_queue_has_drained(void **state)
     choked = c.conn;
     (void)put(&admin);
     world_commit(w);
-    say_hello_unread(&c, "shop." SECRET);
+    (void)send_hello(&c, "", "shop." SECRET);
     unchoke(&c);
     client_expect(&c, 0, VXC_KIND_EVENT_DATA, &m);
     client_expect(&c, c.request_id, VXC_KIND_HELLO_REPLY, &m);

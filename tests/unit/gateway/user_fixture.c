@@ -57,7 +57,7 @@ void set_user(struct world *w, const char *name, const struct granted *grants, u
     client_close(&c);
 }
 
-void say_hello(struct client *c, const char *space, const char *token)
+uint32_t send_hello(struct client *c, const char *space, const char *token)
 {
     struct vxc_message m = message_of(VXC_KIND_HELLO);
     uint32_t id;
@@ -67,7 +67,14 @@ void say_hello(struct client *c, const char *space, const char *token)
     m.hello.token = text(token);
     id = client_send(c, &m);
     world_commit(c->world);
-    client_expect(c, id, VXC_KIND_HELLO_REPLY, &m);
+    return id;
+}
+
+void say_hello(struct client *c, const char *space, const char *token)
+{
+    struct vxc_message reply;
+
+    client_expect(c, send_hello(c, space, token), VXC_KIND_HELLO_REPLY, &reply);
 }
 
 void enter(struct world *w, struct client *c, const char *space, const char *token)

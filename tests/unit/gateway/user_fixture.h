@@ -23,6 +23,7 @@ uint32_t ask_user(struct client *c, const char *name, const struct granted *gran
                   const char *secret);
 void set_user(struct world *w, const char *name, const struct granted *grants, unsigned count,
               const char *secret);
+uint32_t send_hello(struct client *c, const char *space, const char *token);
 void say_hello(struct client *c, const char *space, const char *token);
 void enter(struct world *w, struct client *c, const char *space, const char *token);
 uint32_t send_put(struct client *c, const char *map);
