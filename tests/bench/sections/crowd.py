@@ -11,6 +11,7 @@ from programs import output_of, spawn, until
 NAME, TITLE = "crowd", "Failover with 1,000 clients"
 CLIENTS, IDLE_MS, KILLS = 1000, 1000, 5
 SERVED_S_MAX = 5  # until the last one is served again
+POLL_S = 5  # each poll parses the whole history, and competes with the handshakes for the cores
 KINDS = [("clear", "plaintext"), ("tls", "TLS")]
 
 
@@ -37,12 +38,13 @@ def _term(cluster):
 def _kill(cluster, path):
     """Waits, as above, and how many elections there were."""
     cluster.settle()
-    until(lambda: len({operation["c"] for operation in _operations(path)}) == CLIENTS, 120, "all clients to connect")
+    until(lambda: len({operation["c"] for operation in _operations(path)}) == CLIENTS, 120, "all clients to connect",
+          POLL_S)
     primary, term = cluster.nodes[cluster.primary()], _term(cluster)
     at = time.monotonic_ns()
     primary.kill()
-    time.sleep(SERVED_S_MAX)  # who looks takes time from the processors
-    until(lambda: len(_waits(_operations(path), at)) == CLIENTS, 120, "all clients to reconnect")
+    time.sleep(POLL_S)
+    until(lambda: len(_waits(_operations(path), at)) == CLIENTS, 120, "all clients to reconnect", POLL_S)
     waits, elections = sorted(_waits(_operations(path), at)), _term(cluster) - term
     primary.start()
     return {"waits_s": waits, "elections": elections}
