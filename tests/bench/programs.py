@@ -126,6 +126,12 @@ def loop_cpu_ns(pid):
         return int(file.read().split()[0])
 
 
+def steal_seconds() -> float:
+    """How long the average core of this virtual machine has waited for its host so far."""
+    with open("/proc/stat", encoding="ascii") as file:
+        return int(file.readline().split()[8]) / os.sysconf("SC_CLK_TCK") / os.sysconf("SC_NPROCESSORS_ONLN")
+
+
 def option_words(options: dict[str, Any]) -> list[str]:
     """Returns command-line arguments. An option whose value is True is a flag."""
     words = []
