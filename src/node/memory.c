@@ -26,6 +26,7 @@ enum {
 enum {
     SPARSE_DIVISOR = 4, /* above 3, because overwrites keep up to three versions of a row */
     SPARSE_PEAK_BYTES_MIN = 16 * VXC_MIB, /* a smaller heap has only a few huge pages */
+    SETTLE_MS = 1, /* between turns that free committed rows; an idle loop would take minutes */
 };
 
 void vxc_node_share_memory(struct vxc_node *n)
@@ -56,25 +57,43 @@ static void shrink_cache(struct vxc_node *n)
     n->memory.evicts = true;
 }
 
+static bool is_far_below(uint64_t bytes, uint64_t peak)
+{
+    return peak >= SPARSE_PEAK_BYTES_MIN && bytes < peak / SPARSE_DIVISOR;
+}
+
 /* The kernel collapses a range into a huge page even if only one of its pages is in use, which
  * undoes a trim within minutes. Huge pages that the operator has disabled stay disabled. */
-static void adjust_huge_pages(struct vxc_node *n)
+static void adjust_huge_pages(struct vxc_node *n, uint64_t bytes)
 {
-    struct vxc_table_stats stats;
-    uint64_t bytes;
-    bool is_sparse;
+    const bool is_sparse = is_far_below(bytes, n->memory.rows_peak);
 
-    vxc_table_stats(n->table, &stats);
-    bytes = stats.clean_bytes + stats.dirty_bytes + stats.frozen_bytes;
     n->memory.rows_peak = vxc_max_u64(n->memory.rows_peak, bytes);
-    is_sparse = n->memory.rows_peak >= SPARSE_PEAK_BYTES_MIN &&
-                bytes < n->memory.rows_peak / SPARSE_DIVISOR;
     if (is_sparse && !n->memory.is_sparse) {
         n->memory.paused_huge_pages = vxc_machine_allow_huge_pages(false);
     } else if (!is_sparse && n->memory.paused_huge_pages) {
         n->memory.paused_huge_pages = !vxc_machine_allow_huge_pages(true);
     }
     n->memory.is_sparse = is_sparse;
+}
+
+/* The store trims after large commits, but deleted rows are freed later than that. The delay keeps
+ * the memory for a load whose rows are freed after every commit. */
+static void release_freed_rows(struct vxc_node *n, uint64_t now_ms)
+{
+    struct vxc_table_stats stats;
+    uint64_t bytes;
+
+    vxc_table_stats(n->table, &stats);
+    bytes = stats.clean_bytes + stats.dirty_bytes + stats.frozen_bytes;
+    adjust_huge_pages(n, bytes);
+    if (!is_far_below(bytes, n->memory.untrimmed_peak)) {
+        n->memory.untrimmed_peak = vxc_max_u64(n->memory.untrimmed_peak, bytes);
+        n->memory.dense_ms = now_ms;
+    } else if (now_ms - n->memory.dense_ms >= VXC_STORE_KEPT_MS) {
+        n->memory.untrimmed_peak = bytes;
+        trim(n, now_ms);
+    }
 }
 
 static uint64_t adjust_cache(struct vxc_node *n)
@@ -92,7 +111,7 @@ static uint64_t adjust_cache(struct vxc_node *n)
         return n->memory.evicts ? 0 : UINT64_MAX;
     }
     n->memory.looked_ms = now_ms;
-    adjust_huge_pages(n);
+    release_freed_rows(n, now_ms);
     used = vxc_machine_memory_used();
     if (used > SHRINK_PERCENT * percent && now_ms >= n->memory.trim_ms) {
         trim(n, now_ms);
@@ -138,7 +157,8 @@ static uint64_t expire_history(struct vxc_node *n)
 
 uint64_t vxc_node_turn_memory(struct vxc_node *n)
 {
-    const uint64_t wait_ms = expire_history(n);
+    const uint64_t settle_ms = vxc_table_is_settling(n->table) ? SETTLE_MS : UINT64_MAX;
+    const uint64_t wait_ms = vxc_min_u64(settle_ms, expire_history(n));
 
     return vxc_min_u64(wait_ms, adjust_cache(n));
 }

@@ -103,6 +103,8 @@ struct vxc_node {
         uint64_t rows_peak;      /* bytes of rows in memory, since the start */
         bool is_sparse;          /* most of those have been freed */
         bool paused_huge_pages;
+        uint64_t untrimmed_peak; /* bytes of rows, since their memory was last returned */
+        uint64_t dense_ms;       /* when the rows last were not sparse against that peak */
     } memory;
     struct {
         bool enabled;

@@ -586,6 +586,11 @@ bool vxc_table_unfreeze(struct vxc_table *table)
 
 /* ---- the end of a turn ---- */
 
+bool vxc_table_is_settling(const struct vxc_table *table)
+{
+    return table->thawing != NULL;
+}
+
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)
 {
     table->clean_bytes_max = clean_bytes_max;

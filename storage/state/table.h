@@ -85,6 +85,8 @@ bool vxc_table_unfreeze(struct vxc_table *table);
 
 /* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
 void vxc_table_end_turn(struct vxc_table *table);
+/* True while further turns are needed to free the deleted and replaced rows of past commits. */
+bool vxc_table_is_settling(const struct vxc_table *table);
 
 /* Changes clean_bytes_max. A smaller one takes effect over the next turns. */
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max);

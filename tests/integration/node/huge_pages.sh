@@ -5,7 +5,7 @@
 . "$(dirname "$0")/helper.bash"
 use_hang_timeout
 
-ROWS=40000
+ROWS=40000 VALUE_BYTES=1000
 
 process_value() {
     awk -v field="$1:" '$1 == field { print $2 }' "/proc/$node/status"
@@ -20,7 +20,7 @@ uses_at_most() { # KIB
 }
 
 load() { # [JSON-FIELDS]
-    seq $ROWS | awk -v fields="${1-}" '{ printf "{\"key\":\"%d\",\"value\":\"%01000d\"%s}\n", $1, $1, fields }' |
+    seq "$ROWS" | sed "s/.*/{\"key\":\"&\",\"value\":\"$(printf '%0*d' "$VALUE_BYTES" 0)\"${1-}}/" |
         vxc -q map import m - || give_up 'an import'
     vxc -q status --checkpoint >/dev/null || give_up 'a checkpoint'
 }
@@ -46,6 +46,18 @@ check 'a mass expiry disables them' wait_until "$hang_seconds" huge_pages_are 0
 check 'and the memory is released' wait_until "$hang_seconds" uses_at_most $((loaded_kib / 2))
 load
 check 'new rows enable them again' wait_until "$hang_seconds" huge_pages_are "$inherited"
+node_stop
+
+# Many small rows expire in one commit, and no request drives the turns that free them.
+IDLE_KIB_MAX=$((56 * 1024)) # LMDB may keep 32 MiB of buffers
+node_start "$work/idle"
+ROWS=300000 VALUE_BYTES=100 load ',"ttl_ms":3600000'
+! uses_at_most $IDLE_KIB_MAX || give_up 'the rows take more memory than an idle node'
+ROWS=300000 VALUE_BYTES=100 load ',"ttl_ms":5000'
+kill -STOP "$node"
+sleep 5 # the TTL
+kill -CONT "$node"
+check 'an idle node releases the memory of expired rows' wait_until "$hang_seconds" uses_at_most $IDLE_KIB_MAX
 node_stop
 
 # The operator starts the node without huge pages (PR_SET_THP_DISABLE is 41).
