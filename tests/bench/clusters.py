@@ -62,17 +62,20 @@ class VxcdCluster:
         """Its id; None while there is none."""
         return next((id for id, m in self.members().items() if m["role"] == "primary"), None)
 
-    def is_settled(self):
-        """All members are there, and have applied what the primary had committed."""
+    def is_settled(self, index=None):
+        """All members are there, and have applied this index, or else what the primary has committed."""
         members = self.members()
         roles = sorted(m["role"] for m in members.values())
         if roles != ["backup"] * (NODES - 1) + ["primary"]:
             return False
-        committed = max(m["commit_index"] for m in members.values())
+        committed = max(m["commit_index"] for m in members.values()) if index is None else index
         return all(m["applied_index"] >= committed for m in members.values())
 
     def settle(self):
-        until(self.is_settled, 60, "all members to catch up")
+        """Waits for the entries that are committed now. Under load, the followers always lack the latest ones."""
+        index = until(lambda: next((m["commit_index"] for m in self.members().values() if m["role"] == "primary"), 0),
+                      60, "a primary")
+        until(lambda: self.is_settled(index), 60, "all members to catch up")
 
     def backup(self):
         """The node of one of them."""
