@@ -13,6 +13,7 @@ import socket
 import subprocess
 import time
 from collections import Counter
+from pathlib import Path
 from typing import Any
 
 IDLE_SECONDS, IDLE_CORES_MAX = 0.2, 0.1  # an idle system uses at most this much CPU for this long
@@ -120,10 +121,19 @@ def cpu_seconds(pid):
     return time.clock_gettime(~pid << 3 | 2)  # Linux's result of clock_getcpuclockid(3), which Python lacks
 
 
+def _thread_cpu_ns(task: Path) -> int:
+    return int((task / "schedstat").read_text().split()[0])
+
+
 def loop_cpu_ns(pid):
     """CPU time of a node's event loop, which is its main thread."""
-    with open("/proc/%d/task/%d/schedstat" % (pid, pid), encoding="ascii") as file:
-        return int(file.read().split()[0])
+    return _thread_cpu_ns(Path(f"/proc/{pid}/task/{pid}"))
+
+
+def handshake_cpu_ns(pid: int) -> int:
+    """CPU time of a node's TLS handshake thread; 0 without TLS."""
+    return sum(_thread_cpu_ns(task) for task in Path(f"/proc/{pid}/task").iterdir()
+               if (task / "comm").read_text() == "vxc-tls\n")
 
 
 def steal_seconds() -> float:

@@ -6,7 +6,7 @@ import time
 
 import figures
 from clusters import VxcdCluster
-from programs import output_of, spawn, until
+from programs import handshake_cpu_ns, output_of, spawn, until
 
 NAME, TITLE = "crowd", "Failover with 1,000 clients"
 CLIENTS, IDLE_MS, KILLS = 1000, 1000, 5
@@ -36,18 +36,21 @@ def _term(cluster):
 
 
 def _kill(cluster, path):
-    """Waits, as above, and how many elections there were."""
+    """Waits, as above, the number of elections, and the new primary's CPU time for handshakes."""
     cluster.settle()
     until(lambda: len({operation["c"] for operation in _operations(path)}) == CLIENTS, 120, "all clients to connect",
           POLL_S)
     primary, term = cluster.nodes[cluster.primary()], _term(cluster)
+    before = {number: handshake_cpu_ns(node.pid) for number, node in cluster.nodes.items()}
     at = time.monotonic_ns()
     primary.kill()
     time.sleep(POLL_S)
     until(lambda: len(_waits(_operations(path), at)) == CLIENTS, 120, "all clients to reconnect", POLL_S)
     waits, elections = sorted(_waits(_operations(path), at)), _term(cluster) - term
+    successor = cluster.primary()
+    handshake_ms = (handshake_cpu_ns(cluster.nodes[successor].pid) - before[successor]) / 1e6 / CLIENTS
     primary.start()
-    return {"waits_s": waits, "elections": elections}
+    return {"waits_s": waits, "elections": elections, "handshake_ms": handshake_ms}
 
 
 def _measure_kind(ctx, kind, certificates):
@@ -95,4 +98,5 @@ def render(raw):
 
 
 def summary(raw: dict) -> figures.Summary:
-    return {"last_client_s": {name: _longest(raw[kind]) for kind, name in KINDS}}
+    return {"last_client_s": {name: _longest(raw[kind]) for kind, name in KINDS},
+            "handshake_ms": {"TLS": figures.median([kill["handshake_ms"] for kill in raw["tls"]])}}
