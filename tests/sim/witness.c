@@ -48,7 +48,7 @@ static void make_room(struct witness *w, uint64_t index)
     if (index < room) {
         return;
     }
-    w->room = room == 0 ? 4096 : 2 * room;
+    w->room = 2 * index + 1;
     w->entries = sim_must(realloc(w->entries, w->room * sizeof *w->entries));
     memset(w->entries + room, 0, (w->room - room) * sizeof *w->entries);
 }
@@ -149,7 +149,7 @@ static void look_at_log(struct witness *w, struct node *node)
         const uint64_t index = ++node->seen_index;
 
         if (index >= node->seen_room) {
-            node->seen_room = node->seen_room == 0 ? 4096 : 2 * node->seen_room;
+            node->seen_room = 2 * index; /* a snapshot skips any number of indexes */
             node->seen_terms =
                 sim_must(realloc(node->seen_terms, node->seen_room * sizeof *node->seen_terms));
         }
