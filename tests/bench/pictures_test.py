@@ -76,7 +76,7 @@ def _raw_results() -> dict[str, dict]:
                               "runs": dict.fromkeys(page.SYSTEMS, [run])}
                              for op in ("put", "get") for connections, pipeline in sections.cluster.LOADS]},
         "failover": {"gaps_ms": [1.0], "writes": 1, "failed": 0},
-        "crowd": {"clear": [{"waits_s": [1.0]}], "tls": [{"waits_s": [1.0]}]},
+        "crowd": {"clear": [{"waits_s": [1.0]}], "tls": [{"waits_s": [1.0], "handshake_ms": 1.0}]},
         "catch_up": {**dict.fromkeys(sections.catch_up.PHASES, [run]), "state_bytes": 1, "seconds": 1.0,
                      "replacing_seconds": 1.0},
         "sites": {"local": [steady], "remote": [steady], "switchover": [defaultdict(lambda: 2.0)],
