@@ -39,6 +39,8 @@ import javax.net.ServerSocketFactory;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
@@ -143,6 +145,31 @@ class TlsTest {
         }
     }
 
+    /**
+     * Runs a handshake that is expected to fail, with one write per flight. An SSLSocket writes record by record, so it
+     * can fail with a broken pipe before it reads the client's alert.
+     */
+    private static void handshake(SSLEngine engine, Socket socket) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        ByteBuffer flight = ByteBuffer.allocate(1 << 16);
+        byte[] record = new byte[1 << 16];
+        engine.setUseClientMode(false);
+        while (true) {
+            if (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
+                engine.getDelegatedTask().run();
+            } else if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
+                engine.wrap(ByteBuffer.allocate(0), flight);
+            } else {
+                socket.getOutputStream().write(flight.array(), 0, flight.position());
+                flight.clear();
+                in.readFully(record, 0, 5);
+                int length = ByteBuffer.wrap(record).getChar(3);
+                in.readFully(record, 5, length);
+                engine.unwrap(ByteBuffer.wrap(record, 0, 5 + length), ByteBuffer.allocate(record.length));
+            }
+        }
+    }
+
     private static VxcOptions options(String endpoint) {
         return new VxcOptions(endpoint).tls(authority.trusting().toString());
     }
@@ -192,8 +219,11 @@ class TlsTest {
     @Test
     void anotherAuthorityIsTold() throws IOException {
         Path others = new Authority(folder.resolve("others")).trusting();
+        SSLContext server = authority.context(node);
+        String endpoint = listen(ServerSocketFactory.getDefault(),
+                socket -> handshake(server.createSSLEngine(), socket));
         assertEquals("the server's certificate (for node.vxc.internal) chains to the CA CN=ca, which is not in "
-                + others.resolve("ca.crt"), refusal(new VxcOptions(node(node)).tls(others.toString())));
+                + others.resolve("ca.crt"), refusal(new VxcOptions(endpoint).tls(others.toString())));
         Wait.until("the server hears why", () -> problems.stream().anyMatch(text -> text.contains("certificate")));
     }
 
