@@ -9,6 +9,14 @@
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
+/* The kernel's headers have these since Linux 5.17. */
+#ifndef CIFS_SUPER_MAGIC
+#define CIFS_SUPER_MAGIC 0xFF534D42
+#endif
+#ifndef SMB2_SUPER_MAGIC
+#define SMB2_SUPER_MAGIC 0xFE534D42
+#endif
+
 /* The beginning of a name is enough: nfs4, smb3, fuse.gcsfuse, … */
 static const char *const remote[] = {
     "nfs",         "cifs",          "smb",           "afs",        "coda",
