@@ -1,12 +1,44 @@
-# A library that is taken from the system if it has a supported version, and is otherwise compiled from a source
-# archive with a known SHA-256. Each such library has its own directory, which calls vxc_dependency() first.
+# A library that is taken from the system if it has a supported version, and is otherwise compiled from the files that
+# sources.txt lists. Each such library has its own directory, which calls vxc_dependency() first.
 
 set(dependency_stall_seconds 60) # a download that receives nothing for this long has failed
 
-# vxc_dependency(ID NAME name DEBIAN path UPSTREAM url SHA256 hash…): describes the library to the functions below, and
-# defines the options VXC_SYSTEM_<ID> and VXC_<ID>_SOURCE. DEBIAN is the archive's path in a mirror's pool/main.
+# vxc_dependency_read(ID): sets dependency_NAME, _VERSION, _DEBIAN, _URLS, _FILES and _HASHES from sources.txt.
+function(vxc_dependency_read id)
+    set(fields NAME VERSION DEBIAN URLS FILES HASHES)
+    foreach(field ${fields} current)
+        set(${field} "")
+    endforeach()
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/sources.txt)
+    file(STRINGS ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/sources.txt lines REGEX "^[^#]")
+    foreach(line IN LISTS lines)
+        string(REGEX MATCHALL "[^ ]+" words "${line}")
+        list(POP_FRONT words key)
+        if(key STREQUAL "source")
+            list(POP_FRONT words current)
+        endif()
+        if(NOT current STREQUAL id)
+            continue()
+        elseif(key STREQUAL "source")
+            list(POP_FRONT words NAME VERSION)
+        elseif(key STREQUAL "debian")
+            set(DEBIAN ${words})
+        elseif(key STREQUAL "url")
+            list(APPEND URLS ${words})
+        else()
+            list(APPEND HASHES ${key})
+            list(APPEND FILES ${words})
+        endif()
+    endforeach()
+    foreach(field ${fields})
+        set(dependency_${field} ${${field}} PARENT_SCOPE)
+    endforeach()
+endfunction()
+
+# vxc_dependency(ID): selects the library for the functions below, and defines the options VXC_SYSTEM_<ID> and
+# VXC_<ID>_SOURCE.
 macro(vxc_dependency ID)
-    cmake_parse_arguments(dependency "" "NAME;DEBIAN;UPSTREAM" "SHA256" ${ARGN})
+    vxc_dependency_read(${ID})
     set(dependency_id ${ID})
     option(VXC_SYSTEM_${ID} "use the system's ${dependency_NAME} if it is supported and VXC_${ID}_SOURCE is empty" ON)
     set(VXC_${ID}_SOURCE "" CACHE STRING "file or URL of the source archive of ${dependency_NAME}")
@@ -14,9 +46,6 @@ macro(vxc_dependency ID)
     if(NOT dependency_source)
         set(dependency_source "$ENV{VXC_${ID}_SOURCE}")
     endif()
-    string(CONCAT dependency_remedy
-        "Set VXC_${ID}_SOURCE, a CMake or environment variable, to the URL or a copy of either file:\n"
-        "  ${dependency_UPSTREAM}\n  DEBIAN-MIRROR/pool/main/${dependency_DEBIAN}\n")
 endmacro()
 
 # ---- the system's library ----
@@ -59,16 +88,36 @@ endfunction()
 
 # ---- the source archive ----
 
-# vxc_dependency_accept(SOURCE ORIGIN FILE): copies SOURCE to FILE if it has a known hash. Errors name ORIGIN.
-function(vxc_dependency_accept source origin file)
-    file(SHA256 ${source} actual)
-    if(NOT actual IN_LIST dependency_SHA256)
-        list(JOIN dependency_SHA256 "\n        or: " expected)
-        message(FATAL_ERROR "Refusing the ${dependency_NAME} source archive: wrong SHA-256.\n"
-            "  archive:  ${origin}\n  actual:   ${actual}\n  expected: ${expected}\n${dependency_remedy}")
+# vxc_dependency_extract(ARCHIVE TREE): replaces TREE with the listed files of the archive if all have their hashes.
+# Sets `problem`, which is empty on success. tar writes only to its standard output, because the archive is not trusted.
+function(vxc_dependency_extract archive tree)
+    set(problem "" PARENT_SCOPE)
+    file(SHA256 ${archive} stamp)
+    string(SHA256 stamp "${stamp} ${dependency_FILES} ${dependency_HASHES}")
+    if(EXISTS ${tree}/.${stamp})
+        return()
     endif()
-    file(COPY_FILE ${source} ${file}.verified)
-    file(RENAME ${file}.verified ${file})
+    find_program(VXC_TAR tar REQUIRED)
+    file(REMOVE_RECURSE ${tree}.partial)
+    foreach(name expected IN ZIP_LISTS dependency_FILES dependency_HASHES)
+        file(WRITE ${tree}.partial/${name} "")
+        execute_process(COMMAND ${VXC_TAR} -xzOf ${archive} --wildcards --no-wildcards-match-slash */${name}
+            OUTPUT_FILE ${tree}.partial/${name} RESULT_VARIABLE status ERROR_VARIABLE reason)
+        file(SHA256 ${tree}.partial/${name} actual)
+        if(NOT status EQUAL 0)
+            string(REGEX MATCH "[^\n]+" reason "${reason}\n${status}")
+            set(problem "cannot unpack ${name}: ${reason}" PARENT_SCOPE)
+        elseif(NOT actual STREQUAL expected)
+            set(problem "${name} has the wrong SHA-256 ${actual}" PARENT_SCOPE)
+        else()
+            continue()
+        endif()
+        file(REMOVE_RECURSE ${tree}.partial)
+        return()
+    endforeach()
+    file(TOUCH ${tree}.partial/.${stamp})
+    file(REMOVE_RECURSE ${tree})
+    file(RENAME ${tree}.partial ${tree})
 endfunction()
 
 # vxc_dependency_mirrors(RESULT): on Debian, the archive's URL on each mirror that apt uses for the installed release.
@@ -92,91 +141,104 @@ function(vxc_dependency_mirrors result)
     set(${result} "${mirrors}" PARENT_SCOPE)
 endfunction()
 
-# vxc_dependency_download(FILE): from VXC_<ID>_SOURCE, else from the machine's Debian mirror, else from upstream.
-function(vxc_dependency_download file)
-    set(urls "${dependency_source}")
-    if(NOT urls)
-        vxc_dependency_mirrors(mirrors)
-        set(urls "${mirrors}")
-    endif()
-    if(NOT urls)
-        set(urls ${dependency_UPSTREAM})
-    endif()
-    set(failures "")
-    foreach(url IN LISTS urls)
-        string(REGEX REPLACE "//[^/]*@" "//" shown "${url}") # without a password
-        message(STATUS "${dependency_NAME}: downloading ${shown}")
-        file(REMOVE ${file}.partial)
-        if(mirrors)
-            # apt's downloader uses the machine's proxy and credentials, needs no root and writes no apt state.
-            execute_process(COMMAND /usr/lib/apt/apt-helper -o Acquire::Retries=3
-                    -o Acquire::http::Timeout=${dependency_stall_seconds} download-file ${url} ${file}.partial
-                RESULT_VARIABLE status OUTPUT_QUIET ERROR_VARIABLE reason)
-        else()
-            file(DOWNLOAD ${url} ${file}.partial STATUS outcome TLS_VERIFY ON
-                INACTIVITY_TIMEOUT ${dependency_stall_seconds})
-            list(POP_FRONT outcome status reason)
+# vxc_dependency_fetch(ORIGIN FILE): copies a URL or file to FILE, and sets `problem`. Reads the caller's `mirrors`.
+function(vxc_dependency_fetch origin file)
+    file(REMOVE ${file})
+    if(origin IN_LIST mirrors)
+        # apt's downloader uses the machine's proxy and credentials, needs no root and writes no apt state.
+        execute_process(COMMAND /usr/lib/apt/apt-helper -o Acquire::Retries=1
+                -o Acquire::http::Timeout=${dependency_stall_seconds} download-file ${origin} ${file}
+            RESULT_VARIABLE status OUTPUT_QUIET ERROR_VARIABLE reason)
+        string(REGEX MATCH "E: [^\n]+" reason "${reason}\nE: ${status}")
+    elseif(origin MATCHES "^[a-z]+://")
+        if(NOT CMAKE_TLS_CAINFO AND EXISTS "$ENV{SSL_CERT_FILE}")
+            set(CMAKE_TLS_CAINFO "$ENV{SSL_CERT_FILE}") # for a proxy that inspects TLS
         endif()
-        if(status EQUAL 0)
-            vxc_dependency_accept(${file}.partial ${shown} ${file})
-            file(REMOVE ${file}.partial)
-            return()
+        file(DOWNLOAD ${origin} ${file} STATUS outcome LOG log TLS_VERIFY ON
+            INACTIVITY_TIMEOUT ${dependency_stall_seconds})
+        list(POP_FRONT outcome status reason)
+        if(log MATCHES "HTTP/[0-9.]+ ([45][0-9][0-9])")
+            set(reason "HTTP status ${CMAKE_MATCH_1}")
         endif()
-        string(STRIP "${reason}" reason)
-        string(REPLACE "\n" "\n    " reason "${reason}")
-        string(APPEND failures "  ${shown}:\n    ${reason}\n")
-    endforeach()
-    file(REMOVE ${file}.partial)
-    message(FATAL_ERROR "Cannot download the ${dependency_NAME} source archive.\n${failures}${dependency_remedy}")
+    else()
+        get_filename_component(origin "${origin}" ABSOLUTE BASE_DIR ${CMAKE_SOURCE_DIR})
+        set(status "not a file")
+        if(EXISTS ${origin} AND NOT IS_DIRECTORY ${origin})
+            file(COPY_FILE ${origin} ${file} RESULT status)
+        endif()
+        set(reason "${status}")
+    endif()
+    if(status EQUAL 0)
+        set(reason "")
+    endif()
+    set(problem "${reason}" PARENT_SCOPE)
 endfunction()
 
-# vxc_dependency_archive(RESULT): the path of the verified archive.
-function(vxc_dependency_archive result)
-    # Build directories under the checkout's build/ share one copy. Others never write to the checkout.
+# vxc_dependency_obtain(ARCHIVE TREE): unpacks the first origin that has the right files, and keeps it as ARCHIVE.
+function(vxc_dependency_obtain archive tree)
+    set(failures "")
+    set(mirrors "")
+    set(origins "${dependency_source}")
+    if(EXISTS ${archive} AND (NOT origins OR origins MATCHES "^[a-z]+://"))
+        vxc_dependency_extract(${archive} ${tree})
+        if(NOT problem)
+            return()
+        endif()
+        set(failures "  ${archive}: ${problem}\n")
+    endif()
+    if(NOT origins)
+        if(NOT "$ENV{VXC_DEBIAN_MIRROR}" STREQUAL "")
+            set(origins "$ENV{VXC_DEBIAN_MIRROR}/pool/main/${dependency_DEBIAN}")
+        else()
+            vxc_dependency_mirrors(mirrors)
+        endif()
+        list(APPEND origins ${mirrors} ${dependency_URLS})
+    endif()
+    foreach(origin IN LISTS origins)
+        string(REGEX REPLACE "//[^/]*@" "//" shown "${origin}") # without a password
+        if(origin MATCHES ":/")
+            message(STATUS "${dependency_NAME}: downloading ${shown}")
+        endif()
+        vxc_dependency_fetch(${origin} ${archive}.partial)
+        if(NOT problem)
+            vxc_dependency_extract(${archive}.partial ${tree})
+        endif()
+        if(NOT problem)
+            file(RENAME ${archive}.partial ${archive})
+            return()
+        endif()
+        message(STATUS "${dependency_NAME}: ${problem}")
+        string(APPEND failures "  ${shown}: ${problem}\n")
+    endforeach()
+    file(REMOVE ${archive}.partial)
+    list(GET dependency_URLS 0 upstream)
+    message(FATAL_ERROR "Cannot obtain the source of ${dependency_NAME} ${dependency_VERSION}.\n${failures}"
+        "Set VXC_${dependency_id}_SOURCE, a CMake or environment variable, to the URL or a copy of\n  ${upstream}\n"
+        "For proxies and offline builds, see docs/operators/build.md.")
+endfunction()
+
+# vxc_dependency_unpack(RESULT): the directory of the verified files, in the build directory.
+function(vxc_dependency_unpack result)
+    # Build directories under the checkout's build/ share one archive. Others never write to the checkout.
     get_filename_component(directory ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../../build ABSOLUTE)
     cmake_path(IS_PREFIX directory ${CMAKE_CURRENT_BINARY_DIR} NORMALIZE shared)
     if(NOT shared)
         set(directory ${CMAKE_CURRENT_BINARY_DIR})
     endif()
     cmake_path(GET dependency_DEBIAN FILENAME name)
-    set(file ${directory}/downloads/${name})
-    set(${result} ${file} PARENT_SCOPE)
-    file(LOCK ${file}.lock GUARD FUNCTION)
-
-    if(dependency_source AND NOT dependency_source MATCHES "^[a-z]+://")
-        get_filename_component(source "${dependency_source}" ABSOLUTE BASE_DIR ${CMAKE_SOURCE_DIR})
-        if(NOT EXISTS ${source} OR IS_DIRECTORY ${source})
-            message(FATAL_ERROR "Cannot read the ${dependency_NAME} source archive: no such file.\n"
-                "  ${source}\n${dependency_remedy}")
-        endif()
-        vxc_dependency_accept(${source} ${source} ${file})
-        return()
-    endif()
-    set(actual "")
-    if(EXISTS ${file})
-        file(SHA256 ${file} actual)
-    endif()
-    if(NOT actual IN_LIST dependency_SHA256)
-        vxc_dependency_download(${file})
-    endif()
-endfunction()
-
-# vxc_dependency_unpack(TOP RESULT): the path of the archive's top directory TOP, unpacked in the build directory.
-function(vxc_dependency_unpack top result)
-    set(tree ${CMAKE_CURRENT_BINARY_DIR}/${top})
-    set(${result} ${tree} PARENT_SCOPE)
-    vxc_dependency_archive(archive)
+    set(archive ${directory}/downloads/${name})
+    set(tree ${CMAKE_CURRENT_BINARY_DIR}/source)
+    file(LOCK ${archive}.lock GUARD FUNCTION)
+    vxc_dependency_obtain(${archive} ${tree})
     message(STATUS "${dependency_NAME}: building from ${archive}")
-    if(NOT EXISTS ${tree}/.unpacked)
-        file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${CMAKE_CURRENT_BINARY_DIR})
-        file(TOUCH ${tree}/.unpacked)
-    endif()
+    set(${result} ${tree} PARENT_SCOPE)
 endfunction()
 
-# vxc_dependency_compile(TARGET TREE SOURCE…): a static library with hidden symbols. Every build type gets the options
-# of Debian's packages, and no sanitizer, so that the library behaves the same wherever it comes from.
+# vxc_dependency_compile(TARGET TREE): a static library of the listed C files, with hidden symbols. Every build type gets
+# the options of Debian's packages, and no sanitizer, so that the library behaves the same wherever it comes from.
 function(vxc_dependency_compile target tree)
-    list(TRANSFORM ARGN PREPEND ${tree}/ OUTPUT_VARIABLE sources)
+    list(TRANSFORM dependency_FILES PREPEND ${tree}/ OUTPUT_VARIABLE sources)
+    list(FILTER sources INCLUDE REGEX "[.]c$")
     add_library(${target} STATIC ${sources})
     set(options -O2 -w -fno-lto -fno-omit-frame-pointer -fexceptions -fstack-protector-strong
         -fstack-clash-protection -ffile-prefix-map=${tree}/= -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)

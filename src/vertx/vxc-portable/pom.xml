@@ -65,6 +65,17 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
+            <id>prerequisites</id>
+            <phase>validate</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="ant.classpath" refid="maven.plugin.classpath"/>
+                <ant antfile="${project.basedir}/build.xml" target="prepare"/>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <id>webassembly</id>
             <phase>initialize</phase>
             <goals><goal>run</goal></goals>
@@ -81,6 +92,54 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <!-- Not run from Ant, which cannot read Maven's settings. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.5.0</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>validate</phase>
+            <goals><goal>java</goal></goals>
+            <configuration>
+              <mainClass>io.bop.vxc.build.FetchSources</mainClass>
+              <includePluginDependencies>true</includePluginDependencies>
+              <cleanupDaemonThreads>false</cleanupDaemonThreads>
+              <additionalClasspathElements>
+                <element>${project.build.directory}/build-classes</element>
+              </additionalClasspathElements>
+              <arguments>
+                <argument>${vxc.root}</argument>
+                <argument>${project.build.directory}/libraries</argument>
+                <argument>offline=${session.offline}</argument> <!-- the prefix makes it a string -->
+                <argument>${settings.activeProxy.protocol}</argument>
+                <argument>${settings.activeProxy.host}</argument>
+                <argument>port=${settings.activeProxy.port}</argument>
+                <argument>${settings.activeProxy.username}</argument>
+                <argument>${settings.activeProxy.password}</argument>
+                <argument>${settings.activeProxy.nonProxyHosts}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+        <dependencies>
+          <dependency>
+            <groupId>org.apache.ant</groupId>
+            <artifactId>ant</artifactId>
+            <version>1.10.12</version> <!-- that of maven-antrun-plugin -->
+          </dependency>
+        </dependencies>
+      </plugin>
+      <plugin>
+        <artifactId>maven-checkstyle-plugin</artifactId>
+        <configuration>
+          <sourceDirectories>
+            <directory>${project.build.sourceDirectory}</directory>
+            <directory>${project.basedir}/src/build/java</directory>
+          </sourceDirectories>
+        </configuration>
       </plugin>
       <!-- Generates the class Vxcd, and an interface for each import module of src/portable/host.h. -->
       <plugin>

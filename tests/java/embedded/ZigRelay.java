@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Makes java.exe act as zig under Wine, where zig for Windows does not work: {@code java cc ...} and {@code java env}
+ * Makes java.exe act as zig under Wine, where zig for Windows does not work: {@code java cc} and {@code java version}
  * run the classes below. They pass their arguments through files in CLASSPATH to wine-build, which runs zig for Linux.
  */
 final class ZigRelay {
@@ -24,8 +24,7 @@ final class ZigRelay {
         while (Files.exists(relay.resolve("request"))) {
             Thread.sleep(POLL_MS);
         }
-        // zig env prints quoted paths.
-        System.out.print(Files.readString(relay.resolve("out")).replace("\"/", "\"Z:/").replace("/", "\\\\"));
+        System.out.print(Files.readString(relay.resolve("out")));
         System.err.print(Files.readString(relay.resolve("err")));
         System.exit(Integer.parseInt(Files.readString(relay.resolve("status")).trim()));
     }
@@ -37,8 +36,8 @@ final class cc {
     }
 }
 
-final class env {
+final class version {
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        ZigRelay.run("env", arguments);
+        ZigRelay.run("version", arguments);
     }
 }

@@ -8,37 +8,23 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     find_package(PkgConfig REQUIRED)
 endif()
 
-set(raft_version 0.22.1)
-
 include(../dependency.cmake)
-# Debian's archive and upstream's contain the same files, but were made from different commits.
-vxc_dependency(RAFT NAME libraft DEBIAN r/raft/raft_${raft_version}.orig.tar.gz
-    UPSTREAM https://github.com/cowsql/raft/archive/refs/tags/v${raft_version}.tar.gz
-    SHA256 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a
-        385f91a0b542ebe8b81c8f8500310dcd575fd028ea0cd2ede8807fa920dcf604)
+vxc_dependency(RAFT)
 
 function(vxc_import_raft)
     vxc_dependency_find(raft libraft.a raft.h "RAFT_VERSION_(MAJOR|MINOR|RELEASE)")
-    if(system_version STREQUAL raft_version)
+    if(system_version STREQUAL dependency_VERSION)
         vxc_dependency_import(vxc_raft)
     elseif(system_version)
-        message(STATUS "libraft: not using ${system_library}, which is not version ${raft_version}")
+        message(STATUS "libraft: not using ${system_library}, which is not version ${dependency_VERSION}")
     endif()
 endfunction()
 
-# Defines vxc_raft from the source archive. libraft's own storage and network code is left out, so the result needs
-# only libc.
 function(vxc_compile_raft)
-    vxc_dependency_unpack(raft-${raft_version} tree)
+    vxc_dependency_unpack(tree)
     set(enable_v0 "") # upstream's default, which determines the layout of struct raft
     configure_file(${tree}/include/raft.h.in ${tree}/include/raft.h @ONLY)
-
-    set(sources byte.c client.c configuration.c convert.c election.c entry.c err.c heap.c legacy.c log.c
-        membership.c message.c progress.c raft.c random.c recv.c recv_append_entries.c
-        recv_append_entries_result.c recv_install_snapshot.c recv_request_vote.c recv_request_vote_result.c
-        recv_timeout_now.c replication.c restore.c snapshot.c state.c timeout.c tracing.c trail.c)
-    list(TRANSFORM sources PREPEND src/)
-    vxc_dependency_compile(vxc_raft ${tree} ${sources})
+    vxc_dependency_compile(vxc_raft ${tree})
     target_include_directories(vxc_raft SYSTEM INTERFACE ${tree}/include)
     # As in Debian's package, assertions are off: the guards in src/consensus are tested against that behavior.
     target_compile_definitions(vxc_raft PRIVATE NDEBUG)
