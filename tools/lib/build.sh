@@ -38,3 +38,8 @@ configure() {
     (cd "$root" && quietly "$root/build/$configure_preset-configure.log" \
         cmake --preset "$configure_preset" $launcher "$@")
 }
+
+# built_version DIRECTORY: the product's version in a configured build directory.
+built_version() {
+    sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$1/CMakeCache.txt"
+}

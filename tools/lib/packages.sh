@@ -20,6 +20,9 @@ aarch64) packages_static='gcc-x86-64-linux-gnu' ;;
 *) packages_static='gcc-aarch64-linux-gnu' ;;
 esac
 
+# The Debian packages.
+packages_debian='debhelper'
+
 # The container image.
 packages_image='umoci skopeo jq'
 
@@ -38,13 +41,13 @@ packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-pro
 # Earlier releases link libraries that the current source does not.
 packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_java
     libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
-packages_packaging="git prometheus chromium debhelper lintian mmdebstrap
+packages_full="$packages_extended $packages_system $packages_compatibility"
+packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman
     systemd-container python3-venv qemu-user-static wine64 $packages_extended $packages_system $packages_static"
-# Debian 13 has no gcc 11, so source_build.sh needs Debian 12.
-! grep -qsx VERSION_CODENAME=bookworm /etc/os-release || packages_packaging="$packages_packaging gcc-11"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
 packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs spin $packages_compatibility"
+packages_search=$packages_soak
 packages_limits="$packages_extended $packages_system $packages_compatibility $packages_packaging"
 
 # The Python linters, which install_linters puts into build/lint: Debian has old ones or none.
@@ -126,7 +129,8 @@ become_root() {
     [ "$(id -u)" -ne 0 ] || return 0
     command -v sudo >/dev/null || die 2 "installing packages needs root or sudo: run once as root," \
         "or install the packages named above and use --no-install"
-    as_root=sudo
+    proxies=$(env | sed -nE 's/^((https?|no)_proxy)=.*/\1/p' | paste -sd ,)
+    as_root="sudo${proxies:+ --preserve-env=$proxies}"
 }
 
 apt_get() {

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Systems without apt: which of them can build the project, and what they call its dependencies. Nothing is
-# installed there. Needs tools/lib/common.sh.
+# What each system can build, and what those without apt call the dependencies. Nothing is installed
+# there. Needs tools/lib/common.sh.
 
 # Columns: the group in packages.sh, how the dependency is detected, and its package on Fedora, Arch and openSUSE.
 dependencies='
@@ -10,6 +10,8 @@ build   program:cmake             cmake               cmake       cmake
 build   program:ninja             ninja-build         ninja       ninja
 build   program:pkg-config        pkgconf-pkg-config  pkgconf     pkgconf-pkg-config
 build   program:awk               gawk                gawk        gawk
+build   program:tar               tar                 tar         tar
+build   program:gzip              gzip                gzip        gzip
 build   program:mdb_dump          lmdb                lmdb        lmdb
 build   module:libuv              libuv-devel         libuv       libuv-devel
 build   module:zlib               zlib-devel          zlib        zlib-devel
@@ -27,10 +29,13 @@ default program:bats              bats                bats        bats
 default program:jq                jq                  jq          jq
 default program:python3           python3             python      python3
 default program:openssl           openssl             openssl     openssl
+default program:cmp               diffutils           diffutils   diffutils
+default program:find              findutils           findutils   findutils
+default program:flock             util-linux          util-linux  util-linux
 java    program:mvn               maven               maven       maven
-java    program:javac             java-devel          jdk-openjdk java-devel
+java    jdk:11                    java-devel          jdk-openjdk java-devel
 java    program:python3           python3             python      python3
-java    program:ps                procps-ng           procps-ng   procps'
+java    program:pgrep             procps-ng           procps-ng   procps'
 
 # Prints debian, fedora, rhel, arch, suse, alpine or other.
 distribution_family() {
@@ -47,22 +52,33 @@ distribution_family() {
     echo other
 }
 
+# Prints the codename of this Debian release, or nothing on another system.
+debian_codename() {
+    # shellcheck disable=SC1091 # the machine's file
+    (. /etc/os-release && [ "${ID:-}" = debian ] && echo "${VERSION_CODENAME:-}") 2>/dev/null || true
+}
+
+# The static programs are linked from the packages of these releases (tools/packaging/static/licenses.txt).
+can_build_static() {
+    case $(debian_codename) in bookworm | trixie) ;; *) return 1 ;; esac
+}
+
 # Exits with status 2 on a system where the C code does not compile.
 require_supported_platform() {
     case $(uname -s) in
     Linux) ;;
     MINGW* | MSYS* | CYGWIN* | Windows*)
         die 2 "the server needs Linux: run this command in WSL 2, or use the container image" \
-            "(docs/operators/containers.md). The Java client works on Windows (docs/developers/java.md)."
+            "(docs/operators/containers.md). For Vert.x, use the Maven command in docs/developers/vertx.md."
         ;;
     *)
         die 2 "the server needs Linux: run this command in a Linux virtual machine, or use the container image" \
-            "(docs/operators/containers.md). The Java client works on any system with a JVM (docs/developers/java.md)."
+            "(docs/operators/containers.md). For Vert.x, use the Maven command in docs/developers/vertx.md."
         ;;
     esac
     if [ "$(distribution_family)" = alpine ] || ldd --version 2>&1 | grep -q musl; then
-        die 2 "the source does not compile with musl: use the static programs, which" \
-            "'tools/package static' builds on Debian (docs/operators/install.md)"
+        die 2 "the source does not compile with musl: use the static programs" \
+            '(docs/operators/build.md, "Build in a container")'
     fi
 }
 
@@ -71,6 +87,7 @@ has_dependency() {
     case $1 in
     program:cc) command -v "${CC:-cc}" ;;
     program:*) command -v "${1#*:}" ;;
+    jdk:*) (PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH && java --version && javac --release "${1#*:}" --version) ;;
     module:*) pkg-config --exists "$(echo "${1#*:}" | sed 's/>=/ >= /')" ;;
     header:*)
         # shellcheck disable=SC2086 # a command and its options
@@ -85,10 +102,11 @@ missing_dependencies() {
     echo "$dependencies" | while read -r row_group probe fedora arch suse; do
         if [ "$row_group" != "$2" ] || has_dependency "$probe"; then continue; fi
         case $1 in
-        fedora | rhel) echo "$fedora" ;;
+        fedora) echo "$fedora" ;;
+        rhel) echo "$fedora" | sed 's/^java-devel/java-21-openjdk-devel maven-openjdk21/' ;; # not Java 8
         arch) echo "$arch" ;;
         suse) echo "$suse" ;;
-        *) echo "${probe#*:}" ;;
+        *) echo "$probe" | sed 's/^jdk:/JDK>=/; s/.*://' ;;
         esac
     done
 }
@@ -105,7 +123,7 @@ require_dependencies() {
     case $family in
     fedora) say "dnf install $missing" ;;
     rhel)
-        say "# Needs release 9 or newer, with the CRB and EPEL repositories. On 8, use the static programs."
+        say "# Needs release 9.4 or newer, with the CRB and EPEL repositories. On 8, use the static programs."
         say "dnf install $missing"
         ;;
     arch) say "pacman -S --needed $missing" ;;

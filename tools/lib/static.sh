@@ -22,8 +22,6 @@ has_foreign_programs() {
 # it builds only for this machine and without link-time optimization.
 build_static() (
     codename=$(debian_codename)
-    [ -n "$codename" ] || die 2 "static programs are built from Debian's packages: build them on Debian 12 or 13," \
-        "or in a container of it"
     mkdir -p "$root/build/static"
     # Tests and tools/up may ask for the programs at the same time.
     exec 9>"$root/build/static/lock"
@@ -89,7 +87,7 @@ static_publish() {
     stage=$directory/stage
     rm -rf "$stage"
     mkdir -p "$stage" "$1" "$2"
-    sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$directory/cmake/CMakeCache.txt" >"$stage/VERSION"
+    built_version "$directory/cmake" >"$stage/VERSION"
     "$root/tools/packaging/static/notices" "$(cat "$stage/VERSION")" "$directory/sysroot" \
         "$directory/cmake/vxcd.map" "$directory/cmake/vxc.map" >"$stage/THIRD-PARTY-NOTICES"
     for program in vxcd vxc; do

@@ -1,14 +1,8 @@
 # shellcheck shell=sh disable=SC2030,SC2031 # the functions below sysroot() run inside its subshell
-# Debian packages of any architecture, unpacked into a directory. Needs tools/lib/common.sh.
+# Debian packages of any architecture, unpacked into a directory. Needs tools/lib/common.sh and platforms.sh.
 #
 # apt runs with the machine's sources, keys and proxy settings, but with its own state, so this needs neither root
 # nor multiarch and changes nothing outside the directory.
-
-# Prints the codename of this Debian release, or nothing on another system.
-debian_codename() {
-    # shellcheck disable=SC1091 # the machine's file
-    (. /etc/os-release && [ "${ID:-}" = debian ] && echo "${VERSION_CODENAME:-}") 2>/dev/null || true
-}
 
 # sysroot DIR CODENAME ARCHITECTURE PACKAGE…: unpacks the packages and their dependencies, without running their
 # scripts. Does nothing if DIR already holds them. DIR also gets:

@@ -5,19 +5,56 @@
 example=$root/src/vertx/example/target/example.jar
 applications='' # process ids
 demo_state=''   # temporary directory that replaces ~/.local/state
+PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH # the applications run on Maven's JDK
+
+run_maven() {
+    quietly "$logs/java.log" mvn -B -f "$root/src/vertx" -DskipQuarkus "$@"
+}
+
+# Finds what would stop the command before anything is compiled.
+prepare_java() {
+    case $(uname -m) in
+    x86_64 | aarch64) ;;
+    *) die 2 "the artifacts have no native node for $(uname -m): build the portable one (docs/developers/portable.md)" ;;
+    esac
+    for program in mvn pgrep; do
+        command -v $program >/dev/null || die 2 "$program is not in PATH: run this command without --no-install"
+    done
+    has_dependency jdk:11 || die 2 "java and javac must be those of a JDK 11 or newer: set JAVA_HOME to one"
+    [ -n "$no_install${ZIG:-}" ] || install_zig || die 2 "cannot install zig: install it and set ZIG to its path"
+    step "checking Maven and zig, and downloading the third-party sources"
+    mkdir -p "$logs"
+    run_maven -q -pl vxc-portable validate || die 2 "the Java modules cannot be built: see the error above"
+}
+
+# stage_dynamic DIRECTORY: the programs of build/release, in the layout of the static ones.
+stage_dynamic() (
+    rm -rf "$1"
+    mkdir -p "$1/$(uname -m)"
+    cd "$1/$(uname -m)" || exit
+    for program in vxcd vxc; do strip -o $program "$root/build/release/$program"; done
+    cat "$root/tools/packaging/NOTICE" "$root"/tools/packaging/licenses/* >THIRD-PARTY-NOTICES
+    sha256sum vxcd vxc THIRD-PARTY-NOTICES >SHA256SUMS
+    built_version "$root/build/release" >VERSION
+)
 
 build_java() {
-    if [ -z "$no_install" ]; then
-        install_packages java
-        [ -n "${ZIG:-}" ] || install_zig || die 2 "cannot install zig: install it and set ZIG to its path"
+    if can_build_static; then
+        "$root/tools/package" --no-install --quick static || die 1 "the build of the static programs failed"
+        build_release
+        programs=static
+    else
+        build_release
+        programs=dynamic
+        stage_dynamic "$root/build/packages/dynamic"
     fi
-    "$root/tools/package" --no-install --quick static || die 1 "the build of the static programs failed"
     step "installing the Java artifacts in the local Maven repository"
     started=$(now_ms)
-    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" \
-        -DskipTests -Dmaven.test.skip -Djavadoc.phase=none -DskipQuarkus install ||
+    run_maven -DskipTests -Dmaven.test.skip -Djavadoc.phase=none -Pcli -Dvxc.programs=$programs install ||
         die 1 "the build of the Java modules failed"
-    grep -o 'vxc-node includes.*' "$root/build/java.log"
+    grep -o 'vxc-node includes.*' "$logs/java.log"
+    [ $programs = static ] || say "The native node needs this system's shared libraries. For other machines and" \
+        'images, see docs/operators/build.md, "Build in a container".'
     say "installed in $(seconds_since "$started")"
 }
 

@@ -8,6 +8,8 @@ other=$top/build/static/$arch/other-release
 if [ "${1:-}" != alone ]; then
     # shellcheck source=../../../tools/lib/common.sh
     . "$top/tools/lib/common.sh"
+    # shellcheck source=../../../tools/lib/platforms.sh
+    . "$top/tools/lib/platforms.sh"
     # shellcheck source=../../../tools/lib/sysroot.sh
     . "$top/tools/lib/sysroot.sh"
     case $(debian_codename) in

@@ -26,7 +26,7 @@ public final class BundledVxc {
                 BundledProgram.find(BundledVxc.class.getClassLoader(), "io/bop/vxc/cli/" + architecture + "/", "vxc");
         if (program == null) {
             throw new IllegalStateException("this artifact was built without vxc for " + platform
-                    + ". To include it, run tools/package static and then tools/up vertx");
+                    + ". To include it, run tools/package static and then mvn install");
         }
         return program.unpack(new Directories(System::getenv, System::getProperty));
     }

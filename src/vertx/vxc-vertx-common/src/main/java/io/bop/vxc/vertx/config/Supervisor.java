@@ -51,6 +51,7 @@ final class Supervisor {
     private static final int STATUS_DIRECTORY = 5;
     private static final int STATUS_DATA = 6;
     private static final int STATUS_INTERNAL = 70;
+    private static final int STATUS_LOADER = 127;
     private static final int STATUS_SIGNAL_BASE = 128;
 
     private final ServerConfig config;
@@ -372,6 +373,10 @@ final class Supervisor {
         if (config.isPortable() && nodeLog.excerpt().contains("sun.misc.")) {
             return "\nThe portable vxcd runs on this application's Java runtime, " + System.getProperty("java.home")
                     + ". If it was built with jlink, it needs the module jdk.unsupported";
+        }
+        if (status == STATUS_LOADER && config.bundled() != null && !config.isPortable()) {
+            return "\nThe bundled vxcd needs the shared libraries of the system that built it. For artifacts that run"
+                    + " on any Linux, see docs/operators/build.md, \"Build in a container\"";
         }
         if (status != STATUS_DATA || config.bundled() == null) {
             return "";

@@ -276,6 +276,17 @@ class SupervisionIT implements Log {
     }
 
     @Test
+    void aBundledNodeWithoutItsSharedLibrariesNamesTheRemedy() throws Exception {
+        byte[] foreign = new String(Files.readAllBytes(Paths.get(VXCD)), "ISO-8859-1")
+                .replace("libuv.so.1", "libuv.so.X").getBytes("ISO-8859-1");
+        ServerConfig config = new ServerConfig(new JsonObject().put("directory", data().toString()),
+                new Bundle(top.resolve("node.jar"), foreign).onClassPath(BundledNode::find));
+        String message = assertThrows(IllegalStateException.class,
+                () -> ManagedServer.acquire(config, this, 60_000, new CompletableFuture<>())).getMessage();
+        assertTrue(message.contains("libuv.so.X") && message.contains("Build in a container"), message);
+    }
+
+    @Test
     void slowUnpackingEndsInATimeoutAndStartsNoNode() throws Exception {
         Path fifo = top.resolve("slow");
         assertEquals(0, new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor());
