@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 LIB = Path(__file__).resolve().parent.parent / "lib"
 PROGRAMS = ("vxc", "vxcd")
+PEER_VERSION, STATE_FORMAT = "6", 5  # of this build
 
 
 class Release(NamedTuple):
@@ -24,7 +25,7 @@ class Release(NamedTuple):
 
 def releases() -> list[Release]:
     """Returns the releases, oldest first."""
-    lines = (LIB / "releases.txt").read_text(encoding="utf-8").splitlines()
+    lines = Path(os.environ.get("VXC_TEST_RELEASES", LIB / "releases.txt")).read_text(encoding="utf-8").splitlines()
     rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
     return [Release(row[0], row[1], int(row[2])) for row in rows]
 

@@ -132,7 +132,7 @@ opens_complete() {
 }
 
 python3 "$repository/tests/cluster/old_build.py" || exit
-mapfile -t commits < <(grep -o '^[0-9a-f]\+' "$repository/tests/lib/releases.txt")
+mapfile -t commits < <(releases | cut -d ' ' -f 1)
 for commit in "${commits[@]}"; do
     release=${commit:0:7}
     programs=$repository/build/releases/$commit/programs

@@ -40,5 +40,5 @@ while read -r commit _ <&3; do
         member_kill "$id"
     done
     rm -rf "${work:?}"/[1-4]
-done 3< <(grep -v '^#' "$repository/tests/lib/releases.txt")
+done 3< <(releases)
 finish

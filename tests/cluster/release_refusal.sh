@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The first release with TLS cannot refuse a key. `vxc cert refuse` then refuses the certificate alone, and adds the
-# key when it is run again after the upgrade. Run by cluster_upgrade.sh, which has the releases built.
+# key when it is run again after the upgrade.
 # shellcheck source=../lib/node.sh
 . "$(dirname "$0")/../lib/node.sh"
 

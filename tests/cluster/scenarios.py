@@ -15,6 +15,7 @@ import subprocess
 from pathlib import Path
 
 import old_build
+from old_build import PEER_VERSION, STATE_FORMAT
 from cluster import HANG_TIMEOUT, Cluster, eventually
 from network import HANG_SECONDS
 from resource_server import Resource
@@ -214,7 +215,6 @@ def wrong_secret(t):
 
 # ---- old and new ----
 
-PEER_VERSION, STATE_FORMAT = "6", 5  # of this build
 LIMITS_FORMAT, SITES_FORMAT = 3, 4  # the state formats that add these features
 
 

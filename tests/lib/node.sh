@@ -126,6 +126,11 @@ use_hang_timeout() {
 
 # ---- nodes ----
 
+# Prints the rows of releases.txt that this test covers.
+releases() {
+    grep '^[0-9a-f]' "${VXC_TEST_RELEASES:-$repository/tests/lib/releases.txt}"
+}
+
 # free_ports COUNT: prints unused ports, one per line. They are reserved until the test exits.
 free_ports() {
     python3 -I -S "$repository/tests/lib/ports.py" "$1" "$$"

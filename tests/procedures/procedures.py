@@ -1,5 +1,6 @@
 """The procedures of the manual. Each returns a description, or None if it does not apply to the deployment."""
 from deployment import Machine, eventually
+from old_build import STATE_FORMAT
 
 
 def restart_all(d, rng):
@@ -198,7 +199,7 @@ def upgrade(d, rng):
         eventually(lambda: has_format(d, held))
     d.options = options
     restart_all(d, rng)
-    eventually(lambda: has_format(d, held + 1))
+    eventually(lambda: has_format(d, STATE_FORMAT))
     return "upgrade after a rollback" if rolls_back else "upgrade"
 
 

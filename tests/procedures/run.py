@@ -17,10 +17,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from deployment import Deployment
-from procedures import PROCEDURES, start_all, upgrade
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
 import old_build  # noqa: E402
+from procedures import PROCEDURES, start_all, upgrade  # noqa: E402
 
 STEPS = 6
 LAYOUTS = [
@@ -35,8 +35,9 @@ LOG_LINES = 8  # of each machine, after a failure
 
 def create(d, rng):
     if rng.random() < PREVIOUS_RELEASE_SHARE:
-        d.server = Path(old_build.programs(old_build.releases()[-1].commit))
-        d.lists_founders_only = True  # as the manual of that release prescribes
+        release = old_build.releases()[-1]
+        d.server = Path(old_build.programs(release.commit))
+        d.lists_founders_only = release.state_format < 5  # as the manual of 0.2.0 prescribes
     start_all(d.machines, rng)
     d.settle()
     d.add_users()

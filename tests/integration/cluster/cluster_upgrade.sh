@@ -5,6 +5,5 @@
 status=0
 "$(dirname "$0")/../../cluster/release_data.sh" || status=1
 "$(dirname "$0")/../../cluster/release_founders.sh" || status=1
-"$(dirname "$0")/../../cluster/release_refusal.sh" || status=1
 "$(dirname "$0")/../../cluster/run" --group upgrade --seconds "${CLUSTER_SECONDS:-2}" || status=1
 exit "$status"

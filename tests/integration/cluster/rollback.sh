@@ -74,7 +74,7 @@ try_release() {
     as_release members_begin 3
     as_release populate before || give_up "$release: it writes data"
 
-    export VERTX_CLUSTER_STATE_FORMAT=$format # also during the rollback: the release ignores it
+    export VERTX_CLUSTER_STATE_FORMAT=$format # also during the rollback
     for id in 1 2 3; do restart member_stop "$id"; done
     populate held || give_up "$release: this build writes data"
     for id in 1 2 3; do
@@ -124,7 +124,7 @@ remove_last_old_member() {
     rm -r "${work:?}"/{1,2,3}
 }
 
-mapfile -t releases < <(grep '^[0-9a-f]' "$repository/tests/lib/releases.txt")
+mapfile -t releases < <(releases)
 for line in "${releases[@]}"; do
     read -r commit peer_version format _ <<<"$line"
     release=${commit:0:7} programs=$repository/build/releases/$commit/programs

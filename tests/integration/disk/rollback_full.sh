@@ -1,5 +1,6 @@
 #!/bin/bash
-# After a rollback on a full disk, the latest release can still delete data in a directory that this build created.
+# After a rollback on a full disk, release 0.2.0, which needs log segments of the full size, can still delete data in a
+# directory that this build created.
 [ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
@@ -8,7 +9,7 @@ use_hang_timeout
 KEYS=600 # deleted one at a time, they take more log than a small segment holds
 SEGMENT_MIB=24
 
-read -r commit _ format _ < <(tail -n 1 "$repository/tests/lib/releases.txt")
+read -r commit _ format _ < <(releases | grep ' 0[.]2[.]0$')
 programs=$repository/build/releases/$commit/programs
 [ -x "$programs/vxcd" ] || give_up "the release is built in $programs"
 

@@ -119,8 +119,8 @@ equal 'and listens only on loopback' 127.0.0.1:7400 "$(ip netns exec one-off ss 
 check 'and exits with status 0 on SIGTERM' image_stop plain
 
 run_single_node() {
-    local command='docker run -d --name vertx-cluster -p 127.0.0.1:7400:7400 -v vertx-cluster:/var/lib/vertx-cluster vertx-cluster:0.3.0 --host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --advertise 127.0.0.1:7400'
-    manual "${command/0.3.0/$image_version}"
+    local command='docker run -d --name vertx-cluster -p 127.0.0.1:7400:7400 -v vertx-cluster:/var/lib/vertx-cluster vertx-cluster:0.4.0 --host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --advertise 127.0.0.1:7400'
+    manual "${command/0.4.0/$image_version}"
 }
 run_single_node
 manual 'docker exec vertx-cluster vxc map put greetings en hello'

@@ -7,7 +7,7 @@
 [ -f "$VXC_BIN/lib/libvxc.so" ] || give_up "there is no libvxc.so in $VXC_BIN/lib: build it first"
 export LD_LIBRARY_PATH=$VXC_BIN/lib
 
-mapfile -t commits < <(grep -oE '^[0-9a-f]{40}' "$repository/tests/lib/releases.txt")
+mapfile -t commits < <(releases | cut -d ' ' -f 1)
 for commit in "${commits[@]}"; do
     release=${commit:0:7}
     released=$("$repository/tests/lib/release_source" "$commit") || give_up "$release: the source is available"

@@ -59,9 +59,10 @@ alternate() {
     portable refuses 'a corrupt state is refused' 6 'checksum' vxcd --data "$data"
 }
 
-# Releases have only flock(), which Java does not see.
+# Releases before 0.3.0 have only flock(), which Java does not see.
 share_with_release() {
-    local release=${1:0:7} programs=$repository/build/releases/$1/programs data=$work/$1
+    local release=${1:0:7} programs=$repository/build/releases/$1/programs data=$work/$1 refusal=$in_use
+    [ "$2" -ge 5 ] || refusal='temporarily unavailable'
     PATH=$programs:$PATH node_start "$data"
     vxc map put m by release
     portable refuses "the portable node refuses the directory of a running $release" 5 "$in_use (pid $node)" \
@@ -69,7 +70,7 @@ share_with_release() {
     node_kill
     portable node_start "$data" --state-format "$2"
     vxc map put m also portable
-    refuses "$release refuses the directory of a running portable node" '[1-9]' 'temporarily unavailable' \
+    refuses "$release refuses the directory of a running portable node" '[1-9]' "$refusal" \
         "$programs/vxcd" --data "$data" --port 0
     equal 'which continues to serve its data' release "$(vxc map get m by)"
     node_kill
@@ -79,7 +80,7 @@ share_with_release() {
 }
 
 if [ "${1:-}" = releases ]; then
-    mapfile -t releases < <(grep '^[0-9a-f]' "$repository/tests/lib/releases.txt")
+    mapfile -t releases < <(releases)
     for line in "${releases[@]}"; do
         read -r commit _ format _ <<<"$line"
         share_with_release "$commit" "$format"

@@ -18,6 +18,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -28,13 +29,10 @@ public abstract class DataReleases extends NearCacheScenario {
 
     @Test
     void onlyEntryChangesNeedANewerServer() throws IOException {
-        for (String line : Project.lines("tests/lib/releases.txt")) {
-            if (!line.startsWith("#")) {
-                String[] columns = line.split(" ");
-                Vxcd server = closing(Vxcd.cluster(Project.releasedPrograms(columns[0]),
-                        Files.createDirectory(folder.resolve(columns[0])), 1)[0]);
-                check(server, Integer.parseInt(columns[2]));
-            }
+        for (Map.Entry<String, Integer> release : Project.releases().entrySet()) {
+            Vxcd server = closing(Vxcd.cluster(Project.releasedPrograms(release.getKey()),
+                    Files.createDirectory(folder.resolve(release.getKey())), 1)[0]);
+            check(server, release.getValue());
         }
     }
 

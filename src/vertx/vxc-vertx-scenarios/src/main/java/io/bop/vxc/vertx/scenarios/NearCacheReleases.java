@@ -15,8 +15,7 @@ import org.junit.jupiter.api.Test;
 public abstract class NearCacheReleases extends NearCacheScenario {
     @Test
     void earlierReleasesInvalidateTheCache() {
-        Project.lines("tests/lib/releases.txt").stream().filter(line -> !line.startsWith("#"))
-                .forEach(line -> check(line.split(" ")[0]));
+        Project.releases().keySet().forEach(this::check);
     }
 
     private void check(String release) {
