@@ -1,6 +1,4 @@
 # Programs. They lie at the top of the build folder.
-pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET
-    libevent_extra>=2.1.12 libevent_openssl libevent_core)
 # libevent_openssl.pc requires "libevent", which is a second copy of the other two.
 list(FILTER EVENT_LINK_LIBRARIES EXCLUDE REGEX "/libevent\\.[^/]*$")
 set_property(TARGET PkgConfig::EVENT PROPERTY INTERFACE_LINK_LIBRARIES ${EVENT_LINK_LIBRARIES})

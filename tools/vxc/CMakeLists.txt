@@ -1,6 +1,4 @@
 # vxc, the command line: what main.c calls is a library, so that its parts can be tested.
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 vxc_layer(cli
     SOURCES
         cert.c cli.c counter.c credentials.c dump.c explain.c export.c help.c installed.c keep.c

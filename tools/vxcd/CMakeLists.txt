@@ -1,4 +1,3 @@
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 vxc_layer(admin
     SOURCES admin/access.c admin/admin.c admin/connection.c admin/credentials.c admin/https.c
         admin/listen.c admin/page.c admin/request.c admin/server.c admin/visitors.c

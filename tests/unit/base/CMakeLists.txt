@@ -1,8 +1,3 @@
-# zlib is what the checksum is compared with; the product does not link it here.
-pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
-# Reads what we write as JSON.
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-
 vxc_test(base budget LINK vxc_base)
 vxc_test(base bytes LINK vxc_base)
 vxc_test(base check LINK vxc_base)

@@ -1,5 +1,4 @@
 # One program per module of src/fsm; all but the pure ones run on a real table and store.
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 add_library(fsm_recipients STATIC recipients.c)
 target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
 foreach(module catch_up command counter deadline describe ephemeral fsm limit map member multimap node_registry
