@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Certificates are made and shown without a server.
 load helper
-bats_require_minimum_version 1.5.0
 
 setup_file() {
     cli_setup
@@ -49,7 +48,7 @@ verified() { # FOLDER
     verified certs/shop-app
     [ "$key" = "$(sha256sum certs/shop-app/tls.key)" ]
     openssl x509 -in certs/shop-app/tls.crt -noout -checkend $((9 * 86400))
-    run ! openssl x509 -in certs/shop-app/tls.crt -noout -checkend $((11 * 86400))
+    exits 1 openssl x509 -in certs/shop-app/tls.crt -noout -checkend $((11 * 86400))
     exits 0 vxc cert issue certs node.vxc.internal
     [ ! -e certs/node.vxc.internal ]
     verified certs/node
@@ -61,7 +60,7 @@ verified() { # FOLDER
     chmod 640 certs/client/tls.key
     exits 0 vxc cert issue certs client --new-key
     says 'vxc cert refuse certs/client/replaced-'
-    run ! cmp -s before/tls.key certs/client/tls.key
+    exits 1 cmp -s before/tls.key certs/client/tls.key
     cmp before/tls.crt certs/client/replaced-*.crt
     [ "$(openssl pkey -in certs/client/tls.key -pubout)" = "$(openssl x509 -in certs/client/tls.crt -noout -pubkey)" ]
     [ "$(stat -c %a certs/client/tls.key)" = 640 ]
@@ -71,7 +70,8 @@ verified() { # FOLDER
     exits 0 vxc -q cert init certs
     sha256sum certs/client/* >before
     mkdir certs/client/tls.crt.new
-    run ! vxc cert issue certs client --new-key
+    run vxc cert issue certs client --new-key
+    [ "$status" -ne 0 ]
     sha256sum -c --quiet before
     [ ! -e certs/client/tls.key.new ]
 }

@@ -3,6 +3,7 @@
 # VXC_BIN is the build folder that holds vxcd and vxc. Every file starts one node (setup_file) and
 # tests use names of their own in it. Nothing waits a fixed time.
 
+load ../lib/old_bats
 # shellcheck source=../lib/measure.sh
 . "$BATS_TEST_DIRNAME/../lib/measure.sh"
 hang_seconds=60 # limit of every wait that is expected to succeed: detects hangs, not slowness

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # No planted bug, libraft guard or pinned seed is left without a proof.
+load ../lib/old_bats
 
 setup() {
     cd "$BATS_TEST_DIRNAME/../.." || return

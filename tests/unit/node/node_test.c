@@ -51,7 +51,7 @@ static void start(struct server *s)
     assert_int_equal(vxc_node_spawn(s->node, &err), 0);
 }
 
-static void stop(struct server *s)
+static void stop_node(struct server *s)
 {
     vxc_node_free(s->node);
     s->node = NULL;
@@ -75,7 +75,7 @@ static void unmake(struct server *s)
     char command[256];
 
     if (s->node != NULL) {
-        stop(s);
+        stop_node(s);
     }
     (void)snprintf(command, sizeof command, "rm -rf '%s'", s->root);
     assert_int_equal(system(command), 0);
@@ -213,7 +213,7 @@ static void what_was_acknowledged_is_there_after_a_restart(void **state)
     dial(&c, &s);
     put(&c, "k", "v");
     hang_up(&c);
-    stop(&s);
+    stop_node(&s);
     start(&s);
     dial(&c, &s);
     assert_true(holds(&c, "k", "v"));
@@ -659,7 +659,7 @@ static void a_snapshot_under_way_is_given_up(void **state)
     do {
         ask_snapshot(&c, VXC_KIND_SNAPSHOT_BEGIN, 0, &m);
     } while (code_of(&m) == VXC_EBUSY);
-    stop(&s);
+    stop_node(&s);
     start(&s);
     hang_up(&c);
     dial(&c, &s);

@@ -74,7 +74,7 @@ static void start(struct https *tls, unsigned idle_ms, unsigned request_ms)
     assert_non_null(server);
 }
 
-static int stop(void **state)
+static int stop_server(void **state)
 {
     (void)state;
     server_stop(server);
@@ -272,7 +272,7 @@ static void descriptors_are_close_on_exec_and_closed_at_stop(void **state)
     for (int i = 0; i < DESCRIPTORS_MAX; i++) {
         assert_true(before[i] == 0 || fcntl(i, F_GETFD) != 0);
     }
-    (void)stop(state);
+    (void)stop_server(state);
     (void)expect_close(fd);
     for (int i = 0; i < DESCRIPTORS_MAX; i++) {
         assert_int_equal(fcntl(i, F_GETFD), before[i]);
@@ -297,16 +297,16 @@ static int remove_certificates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(idle_connections_are_closed, stop),
-        cmocka_unit_test_teardown(unfinished_handshakes_are_closed, stop),
-        cmocka_unit_test_teardown(a_slow_sender_cannot_extend_its_deadline, stop),
-        cmocka_unit_test_teardown(a_client_that_never_reads_is_closed, stop),
-        cmocka_unit_test_teardown(pipelined_requests_wait_in_the_kernel, stop),
-        cmocka_unit_test_teardown(a_request_cannot_take_unlimited_memory, stop),
-        cmocka_unit_test_teardown(the_oldest_silent_connection_is_evicted, stop),
-        cmocka_unit_test_teardown(a_tls_port_without_memory_serves_no_plaintext, stop),
-        cmocka_unit_test_teardown(accepting_pauses_without_descriptors, stop),
-        cmocka_unit_test_teardown(descriptors_are_close_on_exec_and_closed_at_stop, stop),
+        cmocka_unit_test_teardown(idle_connections_are_closed, stop_server),
+        cmocka_unit_test_teardown(unfinished_handshakes_are_closed, stop_server),
+        cmocka_unit_test_teardown(a_slow_sender_cannot_extend_its_deadline, stop_server),
+        cmocka_unit_test_teardown(a_client_that_never_reads_is_closed, stop_server),
+        cmocka_unit_test_teardown(pipelined_requests_wait_in_the_kernel, stop_server),
+        cmocka_unit_test_teardown(a_request_cannot_take_unlimited_memory, stop_server),
+        cmocka_unit_test_teardown(the_oldest_silent_connection_is_evicted, stop_server),
+        cmocka_unit_test_teardown(a_tls_port_without_memory_serves_no_plaintext, stop_server),
+        cmocka_unit_test_teardown(accepting_pauses_without_descriptors, stop_server),
+        cmocka_unit_test_teardown(descriptors_are_close_on_exec_and_closed_at_stop, stop_server),
     };
     return cmocka_run_group_tests(tests, create_certificates, remove_certificates);
 }
