@@ -271,7 +271,8 @@ void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TE
 
     text[0] = '\0';
     if (uv_tcp_getpeername(&conn->tcp, &peer.any, &size) != 0 ||
-        uv_ip_name(&peer.any, host, sizeof host) != 0) {
+        (peer.any.sa_family == AF_INET6 ? uv_ip6_name(&peer.six, host, sizeof host)
+                                        : uv_ip4_name(&peer.four, host, sizeof host)) != 0) {
         return;
     }
     (void)snprintf(text, VXC_DIALED_TEXT_MAX, peer.any.sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u",
