@@ -3,6 +3,8 @@
 # source tree without git history, as root or as a user with sudo. Needs root and a Debian mirror.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/sources.sh
+. "$repository/tests/lib/sources.sh"
 
 suite=${1:?the Debian suite} privilege=${2:?root or sudo}
 system=$work/system user=root extra=()
@@ -29,8 +31,7 @@ passes() {
 unshare --mount mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io "${extra[@]}" "$suite" "$system" \
     >"$work/output" 2>&1 || give_up "Debian $suite is installed" "$(tail -n 30 "$work/output")"
 echo "127.0.0.1 localhost $HOSTNAME" >"$system/etc/hosts"
-tar -C "$repository" --exclude=./.git --exclude=./build --exclude='./vxc-*' --exclude=target -c . |
-    tar -C "$system/srv" -x
+copy_checkout "$system/srv"
 if [ "$user" != root ]; then
     chroot "$system" useradd --create-home "$user"
     echo "$user ALL=NOPASSWD: ALL" >"$system/etc/sudoers.d/$user"

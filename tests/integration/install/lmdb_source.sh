@@ -1,5 +1,5 @@
 #!/bin/bash
-# Which LMDB the build selects. raft_source.sh tests the download, which both libraries share.
+# Which LMDB the build selects. sources.sh tests the download, which both libraries share.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 
@@ -45,7 +45,4 @@ done
 rm -r "$work/build/downloads"
 VXC_LMDB_SOURCE=$archive check 'VXC_LMDB_SOURCE takes precedence' configures 0 'LMDB: building from'
 equal 'and nothing is downloaded' 0 "$(grep -c downloading "$work/output")"
-{ cat "$archive" && echo; } >"$work/bad.tar.gz"
-check 'a wrong hash is refused' configures 1 'wrong SHA-256' -DVXC_LMDB_SOURCE="$work/bad.tar.gz"
-check 'the error gives the remedy' grep 'Set VXC_LMDB_SOURCE' "$work/output"
 finish

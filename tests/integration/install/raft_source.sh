@@ -1,6 +1,7 @@
 #!/bin/bash
 # Where the build gets libraft, and what tools/up does about missing packages on each system. The source archive is
 # the checkout's copy. Everything else runs in private namespaces, against a Debian mirror on loopback.
+# sources.sh tests the other origins and the verification.
 if [ "${RAFT_SOURCE_INSIDE:-}" != yes ]; then
     top=$(dirname "$0")/../../..
     cmake -S "$top/tools/packaging/libraft" -B "$top/build/libraft" -DVXC_SYSTEM_RAFT=OFF >/dev/null || exit
@@ -8,7 +9,9 @@ if [ "${RAFT_SOURCE_INSIDE:-}" != yes ]; then
 fi
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
-unset VXC_RAFT_SOURCE "${!PKG_CONFIG_@}" {http,no,all}_proxy {HTTP,HTTPS,NO,ALL}_PROXY
+# shellcheck source=../../lib/sources.sh
+. "$repository/tests/lib/sources.sh"
+unset VXC_RAFT_SOURCE VXC_DEBIAN_MIRROR "${!PKG_CONFIG_@}" {http,no,all}_proxy {HTTP,HTTPS,NO,ALL}_PROXY
 
 name=raft_0.22.1.orig.tar.gz
 # The directories above $work may be closed to an ordinary user.
@@ -17,8 +20,6 @@ mkdir -p "$work/home/checkout" "$pool" "$work/apt/sources.list.d" "$work/apt/apt
 cp -r "$repository/tools" "$work/home/checkout"
 cp "$repository/build/downloads/$name" "$pool"
 cp "$pool/$name" "$work/home/good.tar.gz"
-{ cat "$pool/$name" && echo; } >"$work/home/bad.tar.gz"
-cp "$work/home/bad.tar.gz" "$work/mirror"
 chown -R nobody: "$work/home"
 
 mirror=http://127.0.0.1:8000
@@ -56,17 +57,6 @@ configure() {
     as_user cmake -G Ninja -S "$checkout/tools/packaging/libraft" -B "$@"
 }
 
-# ends NAME STATUS TEXT COMMAND…: the command exits with STATUS and prints TEXT.
-ends() {
-    local status=0
-    "${@:4}" >"$work/output" 2>&1 || status=$?
-    if [ "$status" -eq "$2" ] && grep -qF -- "$3" "$work/output"; then
-        ok "$1"
-    else
-        not_ok "$1" "expected status $2 and: $3" "got status $status and:" "$(cat "$work/output")"
-    fi
-}
-
 downloads() {
     grep -c "GET /pool/.*$name.* 200" "$work/mirror.log"
 }
@@ -85,18 +75,18 @@ system_raft() {
 
 system_is debian
 system_raft 1
-ends "the system's 0.22.1 is used" 0 "libraft: using $home/raft/libraft.a" configure "$checkout/build/first"
+exits_with "the system's 0.22.1 is used" 0 "libraft: using $home/raft/libraft.a" configure "$checkout/build/first"
 equal 'and nothing is downloaded' 0 "$(downloads)"
-ends 'VXC_RAFT_SOURCE takes precedence over it' 0 'libraft: building from' \
+exits_with 'VXC_RAFT_SOURCE takes precedence over it' 0 'libraft: building from' \
     configure "$home/file" -DVXC_RAFT_SOURCE="$home/good.tar.gz"
 check 'a build outside the checkout does not write to it' test ! -e "$checkout/build/downloads"
 for release in 0 10; do
     system_raft $release
-    ends "the system's 0.22.$release is not used" 0 'libraft: building from' configure "$checkout/build/first"
+    exits_with "the system's 0.22.$release is not used" 0 'libraft: building from' configure "$checkout/build/first"
 done
 system_raft 1
 rm "$home/raft/libraft.a"
-ends 'nor is a 0.22.1 without a static library' 0 'libraft: building from' \
+exits_with 'nor is a 0.22.1 without a static library' 0 'libraft: building from' \
     configure "$checkout/build/second" -DCMAKE_BUILD_TYPE=Debug
 
 # ---- the source archive ----
@@ -107,34 +97,15 @@ nm "$checkout/build/second/libraft.a" >"$work/symbols"
 check 'the library has the engine' grep -q 'T raft_step$' "$work/symbols"
 equal "and, like Debian's, no assertions, even in a debug build" 0 "$(grep -c __assert_fail "$work/symbols")"
 
-truncate -s 1000 "$checkout/build/downloads/$name"
-check 'a corrupt download is replaced' configure "$checkout/build/second"
-check 'with the original' cmp "$pool/$name" "$checkout/build/downloads/$name"
-
-ends 'a file with a wrong hash is refused' 1 'wrong SHA-256' \
-    configure "$home/file" -DVXC_RAFT_SOURCE="$home/bad.tar.gz"
-check 'the error has the actual hash' grep -q "$(sha256sum <"$home/bad.tar.gz" | cut -c 1-64)" "$work/output"
-ends 'a missing file is named' 1 "$home/absent" configure "$home/file" -DVXC_RAFT_SOURCE="$home/absent"
-VXC_RAFT_SOURCE=$mirror/bad.tar.gz ends 'a URL with a wrong hash is refused' 1 'wrong SHA-256' configure "$home/url"
-equal 'and nothing is unpacked' '' "$(find "$home/url" -name '*.h')"
-ends 'the right URL then works' 0 'libraft: building from' \
-    configure "$home/url" -DVXC_RAFT_SOURCE="$mirror/pool/main/r/raft/$name"
-
 # Debian's cloud images list their mirrors in a file.
 echo "$mirror" >"$home/mirrors"
 echo "deb mirror+file:$home/mirrors bookworm main" >"$home/sources.list"
 echo "Dir::Etc::sourcelist \"$home/sources.list\";" >"$home/apt.conf"
-APT_CONFIG=$home/apt.conf ends 'a list of mirrors works' 0 'downloading mirror+file:' configure "$home/listed"
+APT_CONFIG=$home/apt.conf exits_with 'a list of mirrors works' 0 'downloading mirror+file:' configure "$home/listed"
 
-cp "$home/bad.tar.gz" "$pool/$name"
-ends "a mirror's file with a wrong hash is refused" 1 'wrong SHA-256' configure "$home/mirror"
 rm "$pool/$name"
-ends 'if the mirror lacks the file, the error says so' 1 ' 404 ' configure "$home/mirror"
-check 'and gives the remedy' grep -q 'Set VXC_RAFT_SOURCE' "$work/output"
-
-system_is ubuntu debian
-ends 'other systems download from upstream' 1 /cowsql/raft/archive/refs/tags/v0.22.1.tar.gz \
-    configure "$home/mirror"
+exits_with 'if the mirror lacks the file, the error says so' 1 ' 404 ' configure "$home/mirror"
+check 'after upstream was tried' grep -q 'downloading .*/cowsql/raft/archive/' "$work/output"
 unset PKG_CONFIG_LIBDIR
 
 # ---- missing packages ----
@@ -146,7 +117,7 @@ up() {
 # dpkg knows no package here, and the mirror has none to install.
 for system in debian 'ubuntu debian' 'linuxmint ubuntu'; do
     system_is "${system% *}" "${system#* }"
-    DPKG_ADMINDIR=$work/dpkg ends "${system% *}: apt is asked for the packages" 2 \
+    DPKG_ADMINDIR=$work/dpkg exits_with "${system% *}: apt is asked for the packages" 2 \
         'Unable to locate package liblmdb-dev' up
 done
 equal "apt's configuration is unchanged" "$apt_before" "$(apt_configuration)"
@@ -158,9 +129,9 @@ for directory in $(pkg-config --variable pc_path pkg-config | tr : ' '); do
 done
 while IFS='|' read -r id like advice; do
     system_is "$id" "$like"
-    PKG_CONFIG_LIBDIR=$work/modules ends "$id: the missing packages are named" 2 "$advice" up
+    PKG_CONFIG_LIBDIR=$work/modules exits_with "$id: the missing packages are named" 2 "$advice" up
     # This copy has no CMakePresets.json, which is where a build that was not refused stops.
-    ends "$id: with all packages, the build starts" 1 'cmake --preset release' up
+    exits_with "$id: with all packages, the build starts" 1 'cmake --preset release' up
 done <<'END'
 fedora||dnf install jansson-devel lz4-devel
 rocky|rhel centos fedora|CRB and EPEL
@@ -176,9 +147,26 @@ for program in dirname grep paste sed sort uname nproc; do ln -s "$(command -v $
 PATH=$work/minimal up >"$work/minimal.log" 2>&1
 check 'without a compiler, the tools are named too' \
     grep -qx 'dnf install cmake gawk gcc glibc-devel .*' "$work/minimal.log"
+PATH=$work/minimal exits_with 'one command names the packages for Vert.x too' 2 ' java-devel ' "$checkout/tools/up" vertx
+
+# ---- commands that cannot succeed ----
+
+for system in fedora 'ubuntu debian'; do
+    system_is "${system% *}" "${system#* }"
+    exits_with "${system% *}: tools/package names the container build" 2 'in a container' "$checkout/tools/package"
+    equal 'and prints nothing else' 1 "$(wc -l <"$work/output")"
+done
+mkdir -p "$work/java8/bin"
+ln -s /bin/false "$work/java8/bin/java"
+JAVA_HOME=$work/java8 exits_with 'an old JDK is refused' 2 'JDK 11 or newer' "$checkout/tools/up" vertx --no-install
+equal 'before anything else' 1 "$(wc -l <"$work/output")"
+sed -i 's/^Version:.*/Version: 1.41.0/' "$work/modules/libuv.pc"
+PKG_CONFIG_LIBDIR=$work/modules exits_with 'CMake refuses old libraries' 1 'missing or too old' \
+    cmake -S "$repository" -B "$work/old"
+equal 'and lists them all' 'libuv liblz4 jansson' "$(grep -oP '^ +\K\w+(?=>=)' "$work/output" | xargs)"
 
 system_is alpine
-ends 'Alpine is pointed to the static programs' 2 'use the static programs' up
+exits_with 'Alpine is pointed to the static programs' 2 'use the static programs' up
 
 system_is debian
 mkdir "$work/bin"
@@ -186,7 +174,7 @@ while read -r kernel advice; do
     printf '#!/bin/sh\necho %s\n' "$kernel" >"$work/bin/uname"
     chmod +x "$work/bin/uname"
     for command in up test; do
-        PATH=$work/bin:$PATH ends "$kernel: tools/$command says what to use" 2 "$advice" \
+        PATH=$work/bin:$PATH exits_with "$kernel: tools/$command says what to use" 2 "$advice" \
             "$checkout/tools/$command" --no-install
     done
 done <<'END'

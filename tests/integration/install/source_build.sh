@@ -1,59 +1,122 @@
 #!/bin/bash
-# An ordinary user builds the source with the tools of Ubuntu 22.04, gcc 11 and CMake 3.22, on a system without
-# libraft. The programs form a cluster that survives the loss of its primary, and the installed static library links.
-# Needs root, a Debian mirror and PyPI.
-if [ "${SOURCE_BUILD_INSIDE:-}" != yes ]; then
-    SOURCE_BUILD_INSIDE=yes exec unshare --mount "$0" "$@"
-fi
+# source_build.sh oldest|newest: an ordinary user runs the README's commands on a simulated distribution, which has its
+# own compiler, headers, libraries and tools, no Debian mirror, and regenerated source archives behind a proxy. PATH
+# has only the programs of a minimal system and of the packages that tools/up names.
+#
+#   oldest   Ubuntu 22.04's identity; of each part, at most the older version of Ubuntu 22.04 and RHEL 9
+#   newest   Fedora's identity; current versions
+#
+# The kernel, the shell and the C library at run time are this machine's. Needs root, x86-64, tests/java/build,
+# micromamba, a Debian mirror and Maven downloads.
+[ -n "${SOURCE_BUILD_INSIDE:-}" ] || SOURCE_BUILD_INSIDE=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
-# shellcheck source=../../lib/cluster.sh
-. "$(dirname "$0")/../../lib/cluster.sh"
-unset VXC_LMDB_SOURCE VXC_RAFT_SOURCE
+# shellcheck source=../../lib/sources.sh
+. "$repository/tests/lib/sources.sh"
+for library in common platforms sysroot; do
+    # shellcheck source=/dev/null
+    . "$repository/tools/lib/$library.sh"
+done
 
 # The directories above $work may be closed to an ordinary user.
-home=/var/local checkout=/var/local/checkout
-mkdir -p "$work/home/checkout"
-tar -C "$repository" --exclude=./.git --exclude=./build --exclude='./vxc-*' --exclude=target -c . |
-    tar -C "$work/home/checkout" -x
+home=/var/local
+checkout=$home/checkout prefix=$home/libraries
+mkdir -p "$work/home/bin"
 mount --bind "$work/home" "$home" || give_up 'a private mount namespace' 'this test needs root'
 
 # passes NAME COMMAND…
 passes() {
-    "${@:2}" >"$work/output" 2>&1 || give_up "$1" "$(tail -n 60 "$work/output")"
+    "${@:2}" >"$work/output" 2>&1 || give_up "$1" "$(tail -n 150 "$work/output")"
     ok "$1"
 }
 
-as_user() {
-    setpriv --reuid nobody --regid nogroup --clear-groups env --ignore-environment --chdir="$checkout" \
-        HOME="$home" PATH="$home/python/bin:/usr/bin:/bin" CC=gcc-11 CFLAGS=-Werror CCACHE_DISABLE=1 "$@"
+# conda DIRECTORY PACKAGE…
+conda() {
+    passes "conda-forge provides ${*:2}" micromamba create -y -p "$home/$1" -c conda-forge "${@:2}"
 }
 
-command -v gcc-11 >/dev/null || give_up 'gcc 11 is installed' 'Debian 12 has it as gcc-11'
-passes 'a Python environment is created' /usr/bin/python3 -m venv "$home/python"
-passes 'CMake is installed there' "$home/python/bin/pip" --disable-pip-version-check install cmake==3.22.6
-chown -R nobody: "$home"
-equal 'the user has CMake 3.22' 'cmake version 3.22.6' "$(as_user cmake --version | head -n 1)"
-for file in $(dpkg-query --listfiles libraft-dev 2>/dev/null | grep -E '\.(h|a|pc)$'); do
-    mount --bind /dev/null "$file"
-done
+# Debian 11 has the old versions that conda-forge lacks.
+add_debian_11_packages() {
+    local usr=$home/debian/usr name
+    passes 'Debian 11 provides the rest' sysroot "$home/debian" bullseye amd64 \
+        bats libcmocka-dev libjansson-dev liburing-dev uthash-dev
+    cp -a "$usr"/include/{cmocka*,jansson*,liburing*,uthash.h} "$prefix/include"
+    for name in cmocka jansson uring; do
+        cp -a "$usr/lib/x86_64-linux-gnu/lib$name".so* "$prefix/lib"
+    done
+    for name in cmocka jansson liburing; do
+        sed "s|/x86_64-linux-gnu||; s|/usr|$prefix|" "$usr/lib/x86_64-linux-gnu/pkgconfig/$name.pc" \
+            >"$prefix/lib/pkgconfig/$name.pc"
+    done
+    # Neither has liburing 2.1. Release 0.7 stands in, with the three later changes that the source relies on.
+    sed -i 's/\btypeof\b/__typeof__/; s/\boff_t offset/__u64 offset/' "$prefix"/include/liburing{.h,/barrier.h}
+    echo '#define io_uring_free_probe free' >>"$prefix/include/liburing.h"
+    sed -i 's/^Version:.*/Version: 2.0/' "$prefix/lib/pkgconfig/liburing.pc"
+    ln -s "$usr/bin/bats" "$home/bin"
+}
 
-passes 'tools/up builds' as_user tools/up --build-only
-check 'libraft was compiled' grep -q 'libraft: building from' "$checkout/build/release-configure.log"
-check 'the server was compiled by gcc 11' grep -q 'GCC: .* 11\.' <(readelf -p .comment "$checkout/build/release/vxcd")
+case ${1:-} in
+oldest)
+    identity=$'ID=ubuntu\nID_LIKE=debian\nVERSION_CODENAME=jammy' gcc=11
+    flags='-Werror -Wno-error=stringop-overflow' # it mistakes the size of array arguments
+    conda libraries --no-deps libuv=1.42.0 libdeflate=1.9 xxhash=0.8.0 lz4-c=1.9.3 zlib=1.2.11 libzlib=1.2.11 \
+        openssl=3.0.0 libedit=3.1.20191231 ncurses=6.2 lmdb=0.9.24
+    conda libevent --no-deps libevent=2.1.12 # its package asks for a later OpenSSL
+    cp -a "$home"/libevent/{include,lib} "$prefix"
+    conda tools cmake=3.22 ninja=1.10 python=3.9 jq=1.6
+    conda java openjdk=11 maven=3.6.3
+    add_debian_11_packages
+    ln -s /usr/bin/dpkg-query "$home/bin"
+    ;;
+newest)
+    identity=ID=fedora gcc=16 flags=''
+    conda libraries libuv libdeflate xxhash lz4-c zlib openssl=3.5 libevent libedit liburing jansson cmocka lmdb=0.9
+    conda tools cmake=4 ninja python=3.14 jq=1.8 bats-core
+    conda java openjdk=25 maven=3.9
+    cp /usr/include/uthash.h "$prefix/include"
+    ln -s "$home/tools/bin/bats" "$home/bin"
+    ;;
+*) give_up 'the argument is oldest or newest' ;;
+esac
+conda compiler "gcc=$gcc" binutils sysroot_linux-64=2.34 kernel-headers_linux-64=5.14
+ln -s "$home"/tools/bin/{cmake,ctest,ninja,python3,jq} "$home/java/bin/mvn" "$prefix"/bin/{openssl,mdb_*} \
+    /usr/bin/{sh,awk,pkg-config,ldd,getconf,getent,iconv} "$home/bin"
+dpkg-query --listfiles bash coreutils grep sed tar gzip diffutils findutils util-linux procps | grep '/bin/.' |
+    xargs ln -sf -t "$home/bin"
 
-PATH=$checkout/build/release:$PATH
-members_begin 3
-check 'a cluster of these programs accepts a write' vxc --timeout "${hang_seconds}s" map put kept key value
-member_kill "$primary"
-check 'it elects another primary after kill -9' members_elect
-equal 'the write has survived' value "$(vxc --timeout "${hang_seconds}s" map get kept key)"
-check 'and the cluster accepts new ones' vxc --timeout "${hang_seconds}s" map put kept key again
+copy_checkout "$checkout"
+mkdir "$checkout/build"
+cp -a "$repository/build/zig" "$checkout/build"
+serve_sources "$home"
+chown nobody: "$home" && chown -R nobody: "$checkout"
+echo "$identity" >"$work/os-release"
+{ mount --bind "$work/os-release" /etc/os-release && mount -t tmpfs tmpfs /etc/apt; } || give_up 'another identity'
+
+as_user() {
+    setpriv --reuid nobody --regid nogroup --clear-groups env --ignore-environment --chdir="$checkout" \
+        HOME="$home" PATH="$home/compiler/bin:$home/bin" JAVA_HOME="$home/java/lib/jvm" \
+        CFLAGS="$flags -isystem $prefix/include" LDFLAGS="-Wl,-rpath,$prefix/lib" \
+        PKG_CONFIG_LIBDIR="$prefix/lib/pkgconfig" https_proxy="$proxy" SSL_CERT_FILE="$home/ca.pem" \
+        MAVEN_OPTS="-Duser.home=$home -Djavax.net.ssl.trustStore=$home/cacerts -Djavax.net.ssl.trustStorePassword=changeit" \
+        "$@"
+}
+
+passes './tools/up' as_user ./tools/up
+check "gcc $gcc compiled the server" grep "GCC: .* ${gcc}[.]" <(readelf -p .comment "$checkout/build/release/vxcd")
+equal "with none of this machine's headers" 0 "$(as_user ninja -C build/release -t deps | grep -c '^ */usr/')"
+passes './tools/up vertx' as_user ./tools/up vertx
+check 'the artifacts have a native node' grep 'includes these nodes: portable, native x86_64' "$work/output"
+equal 'the applications used it' '' "$(grep -h portable "$checkout"/build/example-*.log)"
+equal 'each source came from upstream, once' "$(listed source | wc -l)" "$(grep -c '"GET .* 200 ' "$work/served.log")"
+exits_with 'a tier that needs Debian is refused' 2 'needs Debian 12 or 13' as_user ./tools/test java.embedded.basic
+passes './tools/test' as_user ./tools/test
+tail -n 1 "$work/output" | sed 's/^/# /'
 
 passes 'the build is installed' as_user cmake --install build/release --prefix "$home/prefix"
 rm "$home"/prefix/lib*/libvxc*.so*
 # shellcheck disable=SC2016 # expanded by the inner shell
-passes 'a program links the static library without libraft' as_user PKG_CONFIG_PATH="$home/prefix/lib/pkgconfig" \
-    sh -c '$CC -o ../program tests/integration/install/install_program.c $(pkg-config --static --cflags --libs vxc)'
+passes 'a program links the static library without libraft' as_user PKG_CONFIG_PATH="$(echo "$home"/prefix/lib*/pkgconfig)" \
+    sh -c 'cc $LDFLAGS -o ../program tests/integration/install/install_program.c $(pkg-config --static --cflags --libs vxc)'
+node_start "$work/data"
 equal 'and works' "$(vxcd --version | cut -d ' ' -f 2)" "$("$home/program" "$VERTX_CLUSTER_ENDPOINTS" 2>&1)"
 finish
