@@ -57,12 +57,14 @@ def run_tests(tests: set[str]) -> tuple[bool, dict[str, list[float]]]:
     with tempfile.TemporaryDirectory() as directory:
         # A test directory of its own keeps this run from overwriting the state of a CTest that started it.
         Path(directory, "CTestTestfile.cmake").write_text(f'subdirs("{BUILD.resolve()}")\n')
-        recorded = Path(directory, "measurements")
+        saved = Path(os.environ.get("VXC_TEST_SAVED", directory))  # survives an interruption of tools/test
+        saved.mkdir(parents=True, exist_ok=True)
+        recorded = saved / "measurements"
         recorded.touch()
         labels = "|".join(test.replace(".", "[.]") for test in sorted(tests))
         status = subprocess.call(["ctest", "--test-dir", directory, "-C", "all", "-L", f"^({labels})$", "-j", "1",
                                   "--no-label-summary", "--output-on-failure"],
-                                 env=os.environ | {"VXC_MEASUREMENTS": str(recorded)})
+                                 env=os.environ | {"VXC_MEASUREMENTS": str(recorded), "VXC_TEST_PROGRESS": str(saved)})
         for line in recorded.read_text().splitlines():
             name, value = line.split()
             values[name].append(float(value))

@@ -22,7 +22,7 @@ foreach(source ${targets})
     endif()
     vxc_add_test(fuzz.${name} SINGLE_CASE SANITIZE asan COMMAND <bin>/test-programs/fuzz_${name} ${replay})
     # The caller chooses the duration, and libFuzzer detects a hang itself.
-    vxc_add_test(fuzzing.${name} TIER soak PRESET fuzz SINGLE_CASE SLOTS 3 TIMEOUT 604800
+    vxc_add_test(fuzzing.${name} TIER search PRESET fuzz SINGLE_CASE SLOTS 3 TIMEOUT 604800
         COMMAND tests/fuzz/run ${name})
 endforeach()
 vxc_add_build(fuzz fuzz_targets)

@@ -13,33 +13,54 @@
 #   LOCK name…        tests that share a lock run one at a time
 #   SERIAL            runs alone
 #   BACKGROUND        only computes: such tests run one at a time, on the processor time that the others leave
-#   FIXTURE           prepares something for the tests that require it, and belongs to no tier
+#   COMPILES          runs compilers and has no deadlines: all such tests finish before any other starts. A test
+#                     that has both is SERIAL.
+#   FIXTURE           COMPILES something for the tests that require it, and belongs to no tier
 #   SINGLE_CASE       reports by its exit status alone
-#   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan and soak variants always use the disk
-#   SANITIZE preset…  adds the variant <preset>.NAME to the sanitizers tier
-#   SOAK name=value…  adds the variant soak.NAME, with these variables and a random seed
+#   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
+#   SANITIZE preset…  adds the variant <preset>.NAME: asan to the sanitizers tier, tsan to the full tier
+#   RELEASES          covers the latest release; adds older.NAME, for the other releases, to the full tier
+#   SOAK name=value…  adds soak.NAME with these variables, if there are any, and search.NAME, which has random seeds
+#   UNSEEDED          omits search.NAME
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND" "TIER;PRESET;TIMEOUT;COST;SLOTS"
-        "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK" TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;RELEASES;UNSEEDED"
+        "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
+        TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "test ${NAME}: unknown arguments: ${T_UNPARSED_ARGUMENTS}")
     endif()
-    set(tiers default lint sanitizers extended java system compatibility packaging soak limits coverage)
+    set(tiers default lint sanitizers extended java system compatibility full packaging soak search limits coverage)
     if(NOT T_TIER IN_LIST tiers)
         message(FATAL_ERROR "test ${NAME}: unknown tier '${T_TIER}'; see tools/test --help")
     endif()
     vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
+    if(T_RELEASES)
+        vxc_register_older_releases(older.${NAME})
+        list(APPEND T_ENV VXC_TEST_RELEASES=${PROJECT_BINARY_DIR}/releases-latest.txt)
+    endif()
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
-    foreach(preset ${T_SANITIZE})
-        vxc_register_test(${preset}.${NAME} sanitizers ${preset})
-    endforeach()
-    if(SOAK IN_LIST ARGN)
-        list(APPEND T_ENV ${T_SOAK})
-        set(T_TIMEOUT 3600)
+    if(asan IN_LIST T_SANITIZE)
+        vxc_register_test(asan.${NAME} sanitizers asan)
+    endif()
+    if(tsan IN_LIST T_SANITIZE)
+        vxc_register_test(tsan.${NAME} full tsan)
+    endif()
+    list(APPEND T_ENV ${T_SOAK})
+    set(T_TIMEOUT 3600)
+    if(T_SOAK)
         vxc_register_test(soak.${NAME} soak "${T_PRESET}")
     endif()
+    if(SOAK IN_LIST ARGN AND NOT T_UNSEEDED)
+        vxc_register_test(search.${NAME} search "${T_PRESET}")
+    endif()
+endfunction()
+
+function(vxc_register_older_releases NAME)
+    list(APPEND T_ENV VXC_TEST_RELEASES=${PROJECT_BINARY_DIR}/releases-older.txt)
+    list(TRANSFORM T_REQUIRES REPLACE "^build[.]releases$" older.build.releases)
+    vxc_register_test(${NAME} full "${T_PRESET}")
 endfunction()
 
 # A change to the simulator's schedule can make a single seed miss its bug, and it would still pass.
@@ -68,13 +89,18 @@ function(vxc_register_test NAME TIER PRESET)
         list(APPEND T_ENV "TSAN_OPTIONS=suppressions='${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp'")
     endif()
 
+    if(T_COMPILES OR T_FIXTURE)
+        set_property(GLOBAL APPEND PROPERTY vxc_compiling_tests ${NAME})
+    else()
+        list(APPEND T_REQUIRES build.done)
+    endif()
     if(T_BACKGROUND)
         list(PREPEND T_COMMAND nice -n 19)
         list(APPEND T_LOCK background)
         set(T_TIMEOUT 3600)
     endif()
-    # The soak tier keeps every processor busy, so a low-priority test can take as long as the whole tier.
-    if(TIER STREQUAL "soak" AND "nice" IN_LIST T_COMMAND)
+    # These tiers keep every processor busy, so a low-priority test can take as long as the whole tier.
+    if(TIER MATCHES "soak|search" AND "nice" IN_LIST T_COMMAND)
         set(T_TIMEOUT 14400)
     endif()
 
@@ -87,18 +113,21 @@ function(vxc_register_test NAME TIER PRESET)
     if(T_SINGLE_CASE OR T_FIXTURE)
         list(APPEND options --single-case)
     endif()
-    if(T_IN_MEMORY AND NOT PRESET STREQUAL "asan" AND NOT TIER STREQUAL "soak")
+    if(T_IN_MEMORY AND NOT PRESET STREQUAL "asan" AND NOT TIER MATCHES "soak|search")
         list(APPEND options --in-memory)
     endif()
-    if(TIER STREQUAL "soak")
-        list(APPEND options --random-seed)
+    # CTest's own timeout uses SIGKILL, which would leave mounts behind, so run_test.py's comes first.
+    math(EXPR timeout "${T_TIMEOUT} + 60")
+    if(TIER STREQUAL "search")
+        list(APPEND options --search ${PROJECT_SOURCE_DIR}/tests/failed_seeds.txt)
+        set(timeout 0) # the caller chooses the duration
     endif()
     set(only "")
     if(T_FIXTURE OR NOT TIER STREQUAL "default")
         set(only CONFIGURATIONS all)
     endif()
     add_test(NAME ${NAME} ${only} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-        COMMAND python3 ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/run_test.py ${options} -- ${T_COMMAND})
+        COMMAND python3 -S ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/run_test.py ${options} -- ${T_COMMAND})
 
     set(labels ${NAME})
     set(prefix ${NAME})
@@ -111,8 +140,6 @@ function(vxc_register_test NAME TIER PRESET)
     else()
         list(APPEND labels tier:${TIER})
     endif()
-    # CTest's own timeout uses SIGKILL, which would leave mounts behind, so run_test.py's comes first.
-    math(EXPR timeout "${T_TIMEOUT} + 60")
     set_tests_properties(${NAME} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} COST ${T_COST}
         PROCESSORS ${T_SLOTS} RUN_SERIAL ${T_SERIAL} RESOURCE_LOCK "${T_LOCK}"
         FIXTURES_REQUIRED "${T_REQUIRES}" ENVIRONMENT "${T_ENV}")
@@ -121,5 +148,12 @@ endfunction()
 # vxc_add_build(PRESET [TARGET…]): the fixture build.PRESET.
 function(vxc_add_build PRESET)
     vxc_add_test(build.${PRESET} FIXTURE TIMEOUT 2400 COST 200 LOCK compiler
-        COMMAND nice tests/runner/build ${PRESET} ${ARGN})
+        COMMAND tests/runner/build ${PRESET} ${ARGN})
+endfunction()
+
+# Call after the last test. DEPENDS orders the tests of a run, and adds none to it.
+function(vxc_finish_tests)
+    get_property(compiling GLOBAL PROPERTY vxc_compiling_tests)
+    vxc_add_test(build.done FIXTURE COMMAND true)
+    set_tests_properties(build.done PROPERTIES DEPENDS "${compiling}")
 endfunction()

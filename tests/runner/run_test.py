@@ -3,11 +3,14 @@
 The full output goes to the log file. Standard output gets the failures and then "N passed, N failed". A case is a
 cmocka test, a TAP line ("ok", "not ok") or a simulator seed. A skipped case counts as failed, and so does a
 command that bash did not find.
+
+VXC_TEST_PROGRESS names a directory in which the report of a passed test is kept, so that a resumed run skips it.
 """
+from __future__ import annotations
+
 import argparse
 import contextlib
 import os
-import random
 import re
 import resource
 import shutil
@@ -17,6 +20,8 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
+
+from search import search
 
 CLEANUP_SECONDS = 20  # between SIGTERM and SIGKILL, for a test to unmount and to remove its namespaces
 DETAIL_LINES_MAX = 60  # printed per failed test; the log has the rest
@@ -57,8 +62,9 @@ def test_environment(options: argparse.Namespace) -> Iterator[dict[str, str]]:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("VERTX_CLUSTER_")}
     direct = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
     environment["no_proxy"] = ",".join(filter(None, [direct, "127.0.0.1", "localhost"]))
-    if options.random_seed:
-        environment.setdefault("VXC_TEST_SEED", str(random.randrange(1, 1 << 30)))
+    # A test that runs other tests must not mistake this run's progress for its own.
+    if progress := environment.pop("VXC_TEST_PROGRESS", None):
+        environment["VXC_TEST_SAVED"] = str(Path(progress, options.log.stem + ".saved"))
     directory = tempfile.mkdtemp(prefix="vxc.", dir=memory_directory() if options.in_memory else None)
     try:
         os.chmod(directory, 0o711)  # some tests switch to another user
@@ -78,10 +84,8 @@ def stop(process: subprocess.Popen[bytes]) -> None:
 def execute(options: argparse.Namespace) -> str | None:
     """Returns why the command failed, or None."""
     with options.log.open("wb") as log, test_environment(options) as environment:
-        if "VXC_TEST_SEED" in environment:
-            print(f"VXC_TEST_SEED={environment['VXC_TEST_SEED']}")
         try:
-            process = subprocess.Popen(options.command, env=environment, process_group=0,
+            process = subprocess.Popen(options.command, env=environment, preexec_fn=os.setpgrp,
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         except OSError as error:
             return f"cannot start: {error}"
@@ -95,26 +99,10 @@ def execute(options: argparse.Namespace) -> str | None:
             stop(process)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--log", type=Path, required=True)
-    parser.add_argument("--bin", required=True, help="the build directory under test")
-    parser.add_argument("--timeout", type=int, required=True, help="seconds after which the test counts as hung")
-    parser.add_argument("--tier", default="default", help="where summarize.py counts the time")
-    parser.add_argument("--single-case", action="store_true", help="the test may report by its exit status alone")
-    parser.add_argument("--random-seed", action="store_true", help="choose VXC_TEST_SEED unless it is set")
-    parser.add_argument("--in-memory", action="store_true", help="put TMPDIR on tmpfs if possible")
-    parser.add_argument("command", nargs="+")
-    options = parser.parse_args()
-    # Handlers also keep a signal that the caller ignores (nohup, a background job) from staying ignored in the test.
-    for number in STOP_SIGNALS:
-        signal.signal(number, lambda received, _: sys.exit(128 + received))
-
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(OPEN_FILES, hard)), hard))
-
-    options.log.parent.mkdir(parents=True, exist_ok=True)
+def run_once(options: argparse.Namespace) -> tuple[int, int]:
+    """Prints the failures, and returns the numbers of passed and failed cases."""
     error = execute(options)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
     lines = options.log.read_text(errors="replace").splitlines()
     passed, failed = count_cases(lines)
     if not (error or passed or failed):
@@ -125,9 +113,46 @@ def main() -> int:
     if error or failed:
         failed = failed or 1
         print(*failure_detail(lines), f"{error or 'failed'}; full output: {options.log}", sep="\n")
+    return passed, failed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--log", type=Path, required=True)
+    parser.add_argument("--bin", required=True, help="the build directory under test")
+    parser.add_argument("--timeout", type=int, required=True, help="seconds after which the test counts as hung")
+    parser.add_argument("--tier", default="default", help="where summarize.py counts the time")
+    parser.add_argument("--single-case", action="store_true", help="the test may report by its exit status alone")
+    parser.add_argument("--search", type=Path, help="try random seeds, and add the failing ones to this file")
+    parser.add_argument("--in-memory", action="store_true", help="put TMPDIR on tmpfs if possible")
+    parser.add_argument("command", nargs="+")
+    options = parser.parse_args()
+    # Handlers also keep a signal that the caller ignores (nohup, a background job) from staying ignored in the test.
+    for number in STOP_SIGNALS:
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(OPEN_FILES, hard)), hard))
+
+    progress = os.environ.get("VXC_TEST_PROGRESS")
+    # A build always runs, because its output may have changed since.
+    record = Path(progress, options.log.stem) if progress and options.tier != "builds" else None
+    if record and record.exists() and (report := record.read_text()).endswith(" 0 failed"):
+        print("passed before the interruption", report, sep="\n")
+        return 0
+
+    options.log.parent.mkdir(parents=True, exist_ok=True)
+    if options.search and "VXC_TEST_SEED" not in os.environ:
+        passed, failed = search(lambda: run_once(options), options.log, options.search)
+    else:
+        passed, failed = run_once(options)
     times = os.times()
-    print(f"CPU time: {times.children_user + times.children_system:.1f} s ({options.tier})")
-    print(f"{passed} passed, {failed} failed")
+    report = f"CPU time: {times.children_user + times.children_system:.1f} s ({options.tier})\n"
+    report += f"{passed} passed, {failed} failed"
+    print(report)
+    if record and not failed:
+        record.parent.mkdir(parents=True, exist_ok=True)
+        record.write_text(report)
     return 1 if failed else 0
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The test runner must never report a broken test as passed.
+load ../lib/old_bats
 
 run_test() { # SCRIPT [OPTION…]
     run python3 "$BATS_TEST_DIRNAME/run_test.py" --log "$BATS_TEST_TMPDIR/log" --bin "$BATS_TEST_TMPDIR" \
@@ -58,12 +59,23 @@ reports() { # STATUS LAST-LINE
     reports 0 '1 passed, 0 failed'
 }
 
-@test "a random seed is printed and can be replayed" {
+@test "a search records each failing seed and continues" {
+    cd "$BATS_TEST_TMPDIR"
     unset VXC_TEST_SEED
-    run_test 'echo "ok $VXC_TEST_SEED"' --random-seed
-    [ "$(cat "$BATS_TEST_TMPDIR/log")" = "ok ${lines[0]#VXC_TEST_SEED=}" ]
-    VXC_TEST_SEED=7 run_test 'echo "ok $VXC_TEST_SEED"' --random-seed
-    [ "$(cat "$BATS_TEST_TMPDIR/log")" = 'ok 7' ]
+    SEARCH_SECONDS=3600 run_test 'echo "$VXC_TEST_SEED" >>tried; [ $(($(wc -l <tried) % 2)) = 1 ] && echo ok' --search seeds
+    reports 1 '10 passed, 10 failed'
+    [ "$(grep -oP '^VXC_TEST_SEED=\K\d+(?= tools/test log )' seeds)" = "$(sed -n '2~2p' tried)" ]
+    [ -e "log.$(tail -n 1 tried).log" ]
+}
+
+@test "a search stops at its deadline, and records the seed that failed in a range" {
+    cd "$BATS_TEST_TMPDIR"
+    unset VXC_TEST_SEED
+    SEARCH_SECONDS=0 run_test 'printf "seed %s\n" "6: ok " "7: VIOLATION"; exit 1' --search seeds
+    reports 1 '1 passed, 1 failed'
+    VXC_TEST_SEED=7 run_test 'echo "not ok $VXC_TEST_SEED"' --search seeds
+    [ "${lines[0]}" = 'not ok 7' ]
+    [ "$(cut -d ' ' -f 1 seeds)" = VXC_TEST_SEED=7 ]
 }
 
 @test "the summary counts a test whose fixture failed" {

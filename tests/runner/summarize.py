@@ -23,7 +23,7 @@ def print_times(reports: list[str]) -> None:
     if tiers:
         print("tier           tests   CPU s  total duration s  most CPU")
     for tier, tests in sorted(tiers.items()):
-        cpu, durations, _ = zip(*tests, strict=True)
+        cpu, durations, _ = zip(*tests)
         print(f"{tier:14}{len(tests):6}{sum(cpu):8.0f}{sum(durations):18.0f}  {max(tests)[2]} ({max(cpu):.0f} s)")
 
 

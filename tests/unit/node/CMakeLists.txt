@@ -11,7 +11,7 @@ vxc_test(node identity LINK vxc_node)
 vxc_test(node caller SOURCES ${CALLER} LINK vxc_wire Threads::Threads)
 vxc_test(node node SOURCES ${CALLER} LINK vxc_node Threads::Threads)
 # Not under TSan: these run the threads of node.node again, in hundreds of child processes.
-set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 NO_TSAN)
+set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 UNSEEDED NO_TSAN)
 vxc_test(node out_of_memory ${sweep} SOURCES ${CALLER} ${FAILING_HEAP} LINK vxc_node Threads::Threads)
 vxc_test(node secure ${sweep} SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads)
 vxc_test(node restore ${sweep} SOURCES embedded_fixture.c ${FAILING_HEAP} LINK vxc_node Threads::Threads)

@@ -1,5 +1,5 @@
 vxc_test(storage beginning LINK vxc_log)
-vxc_test(storage compact LINK vxc_state)
+vxc_test(storage compact COST 25 LINK vxc_state)
 vxc_test(storage image SOAK LINK vxc_image)
 vxc_test(storage image_arrival LINK vxc_image)
 vxc_test(storage install LINK vxc_image)
@@ -29,5 +29,5 @@ vxc_test(storage table_index LINK vxc_state)
 vxc_test(storage table SOAK LINK vxc_state)
 vxc_test(storage verify LINK vxc_state)
 # Not under TSan: it runs single-threaded, in hundreds of child processes.
-vxc_test(storage out_of_memory SOAK VXC_MEMORY_STRIDE=1 NO_TSAN SOURCES ${FAILING_HEAP} LINK vxc_image)
+vxc_test(storage out_of_memory SOAK VXC_MEMORY_STRIDE=1 UNSEEDED NO_TSAN SOURCES ${FAILING_HEAP} LINK vxc_image)
 vxc_test(storage volume LINK vxc_disk -Wl,--wrap=lseek)
