@@ -2,12 +2,26 @@
 set(product_options "")
 set(lto_program_options "")
 
-pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+# There are 300 test programs, and gold links them in half the time.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold VXC_HAVE_GOLD)
+if(VXC_HAVE_GOLD AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    add_link_options(-fuse-ld=gold)
+endif()
 
 # An allocator that fails its k-th call, as SOURCES of the tests that let memory run out.
 set(FAILING_HEAP ${CMAKE_CURRENT_SOURCE_DIR}/lib/failing_heap.c)
 # A client of one socket, made of the wire codec.
 set(CALLER ${CMAKE_CURRENT_SOURCE_DIR}/lib/caller.c)
+
+# The rows that each variant of a test with the option RELEASES covers.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lib/releases.txt)
+file(STRINGS lib/releases.txt older REGEX "^[0-9a-f]")
+list(POP_BACK older latest)
+list(JOIN older "\n" older)
+foreach(part latest older)
+    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/releases-${part}.txt CONTENT "${${part}}\n")
+endforeach()
 
 vxc_add_build(asan)
 vxc_add_build(tsan vxcd vxc tsan_tests)
@@ -57,11 +71,12 @@ function(vxc_test LAYER MODULE)
     vxc_add_test(${LAYER}.${MODULE} ${U_UNPARSED_ARGUMENTS} IN_MEMORY SANITIZE ${sanitizers}
         COMMAND <bin>/test-programs/${program})
     if(U_SYSTEM)
-        set(system TIER system COMMAND <bin>/test-programs/${program} --system)
-        vxc_add_test(system.${LAYER}.${MODULE} ${system})
-        foreach(preset ${sanitizers})
-            vxc_add_test(system.${preset}.${LAYER}.${MODULE} PRESET ${preset} ${system})
-        endforeach()
+        set(command COMMAND <bin>/test-programs/${program} --system)
+        vxc_add_test(system.${LAYER}.${MODULE} TIER system ${command})
+        vxc_add_test(system.asan.${LAYER}.${MODULE} TIER system PRESET asan ${command})
+        if(tsan IN_LIST sanitizers)
+            vxc_add_test(system.tsan.${LAYER}.${MODULE} TIER full PRESET tsan ${command})
+        endif()
     endif()
 endfunction()
 
@@ -73,7 +88,9 @@ foreach(folder cli fuzz integration java bench planted sim lint)
 endforeach()
 
 vxc_add_test(runner COMMAND bats --tap tests/runner/runner.bats)
-vxc_add_test(soak.model TIER soak COST 15 COMMAND tests/model/run)
+vxc_add_test(runner.tiers TIER extended COMMAND bats --tap tests/runner/tiers.bats)
+vxc_add_test(soak.model TIER soak COMPILES COST 15 COMMAND tests/model/run)
+vxc_add_test(soak.failed_seeds TIER soak SINGLE_CASE COMMAND sh -c "! grep '^[^#]' tests/failed_seeds.txt")
 vxc_add_build(coverage)
 vxc_add_test(coverage TIER coverage PRESET coverage SINGLE_CASE TIMEOUT 3600 COMMAND tests/runner/coverage)
 
@@ -86,5 +103,10 @@ set_target_properties(slow_flush PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
 add_library(stall_state MODULE integration/disk/stall_state.c)
 set_target_properties(stall_state PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
     ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+# No test runs these under a sanitizer.
+if(VXC_SANITIZE)
+    set_property(DIRECTORY bench PROPERTY EXCLUDE_FROM_ALL ON)
+    set_property(DIRECTORY sim PROPERTY EXCLUDE_FROM_ALL ON)
+endif()
 add_subdirectory(history)
 add_subdirectory(cluster)

@@ -15,5 +15,5 @@ add_executable(paced_load paced_load.c)
 target_link_libraries(paced_load PRIVATE vxc_client)
 add_subdirectory(peers)
 # docs/reference/performance.md and its charts match published.json.
-vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
+vxc_add_test(bench.pictures TIER extended SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
 vxc_add_test(limits TIER limits SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

@@ -1,7 +1,9 @@
-foreach(check format python go unused)
-    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COST 20 COMMAND nice tests/lint/run ${check})
+foreach(check format python shell unused)
+    vxc_add_test(lint.${check} TIER lint SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run ${check})
 endforeach()
-vxc_add_test(lint.shell TIER lint SINGLE_CASE BACKGROUND COST 100 COMMAND tests/lint/run shell)
-vxc_add_test(lint.java TIER lint SINGLE_CASE LOCK maven COMMAND tests/lint/run java)
-vxc_add_test(lint.tidy TIER lint SINGLE_CASE BACKGROUND COST 400
-    SOAK TIDY_NODES_MAX=50000 COMMAND tests/lint/run tidy)
+foreach(check go workflow)
+    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPILES COMMAND tests/lint/run ${check})
+endforeach()
+vxc_add_test(lint.java TIER lint SINGLE_CASE COMPILES LOCK maven COMMAND tests/lint/run java)
+vxc_add_test(lint.tidy TIER lint SINGLE_CASE COMPILES COST 400 TIMEOUT 3600
+    SOAK TIDY_NODES_MAX=50000 UNSEEDED COMMAND tests/lint/run tidy)

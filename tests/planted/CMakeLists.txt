@@ -3,6 +3,11 @@ if(VXC_SANITIZE OR VXC_COVERAGE)
     return()
 endif()
 
+# The default tier does not need them.
+set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
+add_custom_target(planted_programs)
+vxc_add_test(build.planted FIXTURE LOCK compiler COMMAND ${CMAKE_COMMAND} --build <bin> --target planted_programs)
+
 # Only the files that use VXC_PLANTED() are compiled again, and their objects replace those in the archives.
 # A new bug changes regressions.txt or the simulator's planted.txt, which repeats this search.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS regressions.txt)
@@ -30,6 +35,7 @@ function(vxc_planted_program TEST)
     get_target_property(libraries ${program} LINK_LIBRARIES)
     add_executable(${TEST}-planted select_case.c $<TARGET_OBJECTS:${program}>)
     target_link_libraries(${TEST}-planted PRIVATE planted_code planted_node ${libraries})
+    add_dependencies(planted_programs ${TEST}-planted)
 endfunction()
 
 file(STRINGS regressions.txt lines REGEX "^[^#]" ENCODING UTF-8)
@@ -42,6 +48,7 @@ foreach(line IN LISTS lines)
     if(NOT test STREQUAL "sim" AND NOT TARGET ${test}-planted)
         vxc_planted_program(${test})
     endif()
-    vxc_add_test(planted.${bug}.${test} TIER extended IN_MEMORY COMMAND tests/planted/prove ${bug} ${test} ${arguments})
+    vxc_add_test(planted.${bug}.${test} TIER extended IN_MEMORY REQUIRES build.planted
+        COMMAND tests/planted/prove ${bug} ${test} ${arguments})
 endforeach()
 vxc_add_test(planted.lists TIER extended COMMAND bats --tap tests/planted/lists.bats)

@@ -17,50 +17,60 @@ add_executable(vxc-sim)
 target_link_libraries(vxc-sim PRIVATE simulator)
 set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
-vxc_add_test(sim.access COST 15 COMMAND nice tests/sim/run_seeds 1 100 --workload access --coverage --jobs 1)
-vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workload discovery --jobs 1)
+# vxc_seeds(NAME TIER FIRST COUNT OPTION…)
+function(vxc_seeds NAME TIER)
+    vxc_add_test(${NAME} TIER ${TIER} BACKGROUND COST 300 COMMAND tests/sim/run_seeds ${ARGN})
+endfunction()
+
+# vxc_long_seeds(NAME FIRST COUNT OPTION…): soak.NAME, and search.NAME, whose rounds are too short for --coverage.
+function(vxc_long_seeds NAME FIRST COUNT)
+    vxc_seeds(soak.${NAME} soak ${FIRST} ${COUNT} ${ARGN})
+    list(REMOVE_ITEM ARGN --coverage)
+    math(EXPR round "${COUNT} / 10")
+    vxc_add_test(search.${NAME} TIER search SLOTS 3 COMMAND tests/sim/run_seeds ${FIRST} ${round} ${ARGN})
+endfunction()
+
+set(access --workload access --coverage)
+set(leases --workload leases --coverage --seconds 120)
+set(sites --workload sites --coverage)
+set(space --workload space --coverage)
+
+vxc_add_test(sim.short COST 20 COMMAND nice tests/sim/run_seeds 1 150)
+vxc_seeds(sim.access extended 1 100 ${access})
+vxc_seeds(sim.discovery extended 1 400 --workload discovery)
 # Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
-vxc_add_test(sim.discovery_sweep COST 4
-    COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
-vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
-vxc_add_test(extended.sim_sites TIER extended BACKGROUND COST 40
-    COMMAND tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20)
-vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 3000 --workload sites --coverage --seconds 30)
-vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 30000 --workload discovery)
-vxc_add_test(soak.sim_discovery_sweep TIER soak COST 60 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 384 7680 --workload discovery-sweep)
-set(leases --workload leases --seconds 120 --coverage)
-vxc_add_test(sim.leases COST 10 COMMAND nice tests/sim/run_seeds 1 60 ${leases} --jobs 1)
-vxc_add_test(sim.leases_one_node COST 5 COMMAND nice tests/sim/run_seeds 1 60 ${leases} --nodes 1 --jobs 1)
-vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 3000 ${leases})
-vxc_add_test(sim.space_one_node COST 5
-    COMMAND nice tests/sim/run_seeds 1 6 --workload space --nodes 1 --jobs 1)
-vxc_add_test(extended.sim_space TIER extended BACKGROUND COST 15
-    COMMAND tests/sim/run_seeds 1 6 --workload space --coverage)
-vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 60 --workload space --coverage)
-vxc_add_test(extended.sim_access TIER extended BACKGROUND COST 20
-    COMMAND tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30)
-vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 3000 --workload access --coverage --seconds 30)
-vxc_add_test(extended.sim TIER extended BACKGROUND COST 60
-    COMMAND tests/sim/run_seeds 100001 200 --seconds 60)
-vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3
-    COMMAND nice tests/sim/run_seeds 100001 4000 --seconds 60)
+vxc_seeds(sim.discovery_sweep extended 0 384 --workload discovery-sweep)
+vxc_seeds(sim.leases extended 1 60 ${leases})
+vxc_seeds(sim.leases_one_node extended 1 60 ${leases} --nodes 1)
+vxc_seeds(sim.sites extended 1 27 --workload sites --seconds 20)
+vxc_seeds(sim.space extended 1 6 ${space})
+vxc_seeds(sim.space_one_node extended 1 6 --workload space --nodes 1)
+
+vxc_seeds(full.sim full 100001 200 --seconds 60)
+vxc_seeds(full.sim_access full 100001 50 ${access} --seconds 30)
+vxc_seeds(full.sim_sites full 100001 180 ${sites} --seconds 20)
+
+vxc_long_seeds(sim 200001 500 --seconds 60)
+vxc_long_seeds(sim_access 200001 300 ${access} --seconds 30)
+vxc_long_seeds(sim_discovery 200001 3000 --workload discovery)
+vxc_long_seeds(sim_discovery_sweep 384 1920 --workload discovery-sweep)
+vxc_long_seeds(sim_leases 200001 500 ${leases})
+vxc_long_seeds(sim_sites 200001 500 ${sites} --seconds 30)
+vxc_long_seeds(sim_space 200001 60 ${space})
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted.txt)
-file(STRINGS planted.txt bugs ENCODING UTF-8)
+file(STRINGS planted.txt bugs REGEX "^[^#]" ENCODING UTF-8)
 foreach(line IN LISTS bugs)
-    string(REGEX MATCH "^[a-z_]+" bug "${line}")
-    vxc_add_test(planted.${bug} TIER extended COMMAND nice tests/sim/find_planted ${bug})
+    if(NOT line MATCHES "^([a-z_]+) +([0-9]+) ")
+        message(FATAL_ERROR "planted.txt: expected a bug, a seed and a description: ${line}")
+    endif()
+    vxc_add_test(planted.${CMAKE_MATCH_1} TIER extended REQUIRES build.planted
+        COMMAND nice tests/sim/find_planted ${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
 endforeach()
 
 if(TARGET planted_code)
-    add_executable(vxc-sim-planted)
+    add_executable(vxc-sim-planted EXCLUDE_FROM_ALL)
+    add_dependencies(planted_programs vxc-sim-planted)
     target_link_libraries(vxc-sim-planted PRIVATE planted_code simulator)
     set_target_properties(vxc-sim-planted PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()

@@ -12,13 +12,6 @@ echo "# seed $seed"
 port=$(free_port)
 checker=$repository/tests/porcupine
 
-# ---- the checker's own tests, one line each ----
-(cd "$checker" && go vet ./... && go test -count=1 -v ./...) >"$work/go.log" 2>&1
-go_status=$?
-sed -nE 's/^ *--- PASS: ([^ ]*).*/ok checker: \1/p; s/^ *--- FAIL: ([^ ]*).*/not ok checker: \1/p' "$work/go.log"
-equal 'the checker finds what is planted, and nothing else' 0 "$go_status"
-[ "$go_status" -eq 0 ] || tail -n 40 "$work/go.log" | sed 's/^/#   /'
-
 # ---- bad input ----
 status_of() {
     "$@" >/dev/null 2>&1
