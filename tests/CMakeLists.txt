@@ -31,6 +31,9 @@ add_custom_target(tsan_tests)
 function(vxc_test_code NAME LAYER)
     target_include_directories(${NAME} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(${NAME} PRIVATE ${ARGN} PkgConfig::CMOCKA)
+    # Copying the debug information takes half of each link. The presets asan and coverage keep it.
+    target_compile_options(${NAME} PRIVATE $<$<CONFIG:Release>:-g0>)
+    target_link_options(${NAME} PRIVATE $<$<CONFIG:Release>:LINKER:--strip-debug>)
     # Optimizing a test takes longer than running it, unless it generates and compares much data.
     if(NOT LAYER STREQUAL "storage" AND NOT NAME MATCHES "model")
         target_compile_options(${NAME} PRIVATE -O0 -Wp,-U_FORTIFY_SOURCE
@@ -88,7 +91,7 @@ foreach(folder cli fuzz integration java bench planted sim lint)
 endforeach()
 
 vxc_add_test(runner COMMAND bats --tap tests/runner/runner.bats)
-vxc_add_test(runner.tiers TIER extended COMMAND bats --tap tests/runner/tiers.bats)
+vxc_add_test(runner.tiers TIER full COMMAND bats --tap tests/runner/tiers.bats)
 vxc_add_test(soak.model TIER soak COMPILES COST 15 COMMAND tests/model/run)
 vxc_add_test(soak.failed_seeds TIER soak SINGLE_CASE COMMAND sh -c "! grep '^[^#]' tests/failed_seeds.txt")
 vxc_add_build(coverage)

@@ -1,7 +1,7 @@
-# *_system.bats needs root, and *_tools.bats other shells and linters. The default tier also omits the files that run
-# clusters, every command or a terminal, and the gate those that transfer much data.
-set(extended "_tools$|^(access|check|debug|doctor|help|lock_run|member.*|redirect|site.*|snapshot|terminal|top)$")
-set(full "^(bench|import_check|snapshot_pipe|transfer)$")
+# *_system.bats needs root, and *_tools.bats other shells and linters. The default tier has the basic commands on one
+# node. Large transfers, sites and diagnosis are in the full tier.
+set(extended "_tools$|^(access|check|context|help|lock_run|member.*|redirect|shell|terminal|tls|user)$")
+set(full "^(bench|import_check|snapshot|snapshot_pipe|transfer|site.*|debug|doctor|top)$")
 set(system "_system$")
 
 file(GLOB files CONFIGURE_DEPENDS *.bats)

@@ -2,7 +2,7 @@ foreach(check format python shell unused)
     vxc_add_test(lint.${check} TIER lint SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run ${check})
 endforeach()
 foreach(check go workflow)
-    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPILES COMMAND tests/lint/run ${check})
+    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPILES LOCK go COMMAND tests/lint/run ${check})
 endforeach()
 vxc_add_test(lint.java TIER lint SINGLE_CASE COMPILES LOCK maven COMMAND tests/lint/run java)
 vxc_add_test(lint.tidy TIER lint SINGLE_CASE COMPILES COST 400 TIMEOUT 3600

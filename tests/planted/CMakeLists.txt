@@ -35,6 +35,7 @@ function(vxc_planted_program TEST)
     get_target_property(libraries ${program} LINK_LIBRARIES)
     add_executable(${TEST}-planted select_case.c $<TARGET_OBJECTS:${program}>)
     target_link_libraries(${TEST}-planted PRIVATE planted_code planted_node ${libraries})
+    target_link_options(${TEST}-planted PRIVATE LINKER:--strip-debug)
     add_dependencies(planted_programs ${TEST}-planted)
 endfunction()
 
