@@ -46,8 +46,8 @@ jobs:
           ZIG: ${{ github.workspace }}/build/zig/ziglang/zig${{ runner.os == 'Windows' && '.exe' || '' }}
       - run: java -jar src/vertx/example/target/example.jar --once
 
-  release:
-    if: github.ref_type == 'tag'
+  packages:
+    if: github.event_name == 'push'
     needs: [linux, portable]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -56,9 +56,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - name: Check that the tag is the version
+        if: github.ref_type == 'tag'
         run: grep -F "<revision>${GITHUB_REF_NAME#v}</revision>" src/vertx/pom.xml
-      - run: docker build -f tools/packaging/Dockerfile -o build/packages .
+      - run: docker build -f tools/packaging/Dockerfile --build-arg "SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)" -o build/packages .
       - name: Attach the packages
+        if: github.ref_type == 'tag'
         working-directory: build/packages
         env:
           GH_TOKEN: ${{ github.token }}

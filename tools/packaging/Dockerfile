@@ -13,6 +13,7 @@ RUN root=/source && . tools/lib/common.sh && . tools/lib/packages.sh && \
     install_packages build debian static image java && install_zig
 
 COPY . .
+ARG SOURCE_DATE_EPOCH
 RUN tools/package --no-install
 RUN --mount=type=secret,id=maven,target=/root/.m2/settings.xml \
     mvn -B -ntp -f src/vertx deploy -DskipTests -DskipQuarkus \
