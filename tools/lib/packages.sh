@@ -92,11 +92,13 @@ install_linters() {
 install_zig() {
     [ ! -d "$root/build/zig/ziglang-${zig#*==}.dist-info" ] || return 0
     say "installing $zig in build/zig"
-    rm -rf "$root/build/zig"
+    partial=$root/build/zig.partial
+    rm -rf "$partial"
     mkdir -p "$root/build"
-    quietly "$root/build/zig.log" python3 -m venv "$root/build/zig/venv" &&
-        quietly "$root/build/zig.log" "$root/build/zig/venv/bin/pip" --disable-pip-version-check install \
-            --no-compile --target "$root/build/zig" "$zig"
+    quietly "$root/build/zig.log" python3 -m venv "$partial/venv" &&
+        quietly "$root/build/zig.log" "$partial/venv/bin/pip" --disable-pip-version-check install \
+            --no-compile --target "$partial" "$zig" &&
+        rm -rf "$partial/venv" "$root/build/zig" && mv "$partial" "$root/build/zig"
 }
 
 # Those of the named packages that are not installed.

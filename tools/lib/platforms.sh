@@ -85,7 +85,7 @@ require_supported_platform() {
 # has_dependency KIND:NAME
 has_dependency() {
     case $1 in
-    program:cc) command -v "${CC:-cc}" ;;
+    program:cc) compiler=${CC:-cc} && command -v "${compiler%% *}" ;;
     program:*) command -v "${1#*:}" ;;
     jdk:*) (PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH && java --version && javac --release "${1#*:}" --version) ;;
     module:*) pkg-config --exists "$(echo "${1#*:}" | sed 's/>=/ >= /')" ;;

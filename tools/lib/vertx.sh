@@ -20,6 +20,7 @@ prepare_java() {
     for program in mvn pgrep; do
         command -v $program >/dev/null || die 2 "$program is not in PATH: run this command without --no-install"
     done
+    [ -z "${JAVA_HOME:-}" ] || [ -x "$JAVA_HOME/bin/java" ] || die 2 "JAVA_HOME is $JAVA_HOME, which has no bin/java"
     has_dependency jdk:11 || die 2 "java and javac must be those of a JDK 11 or newer: set JAVA_HOME to one"
     [ -n "$no_install${ZIG:-}" ] || install_zig || die 2 "cannot install zig: install it and set ZIG to its path"
     step "checking Maven and zig, and downloading the third-party sources"

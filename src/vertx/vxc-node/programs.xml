@@ -5,7 +5,7 @@
   <!-- Outside Debian, tools/up vertx selects "dynamic". Only it does, because those programs must not be deployed. -->
   <property name="vxc.programs" value="static"/>
   <property name="programs" location="${vxc.root}/build/packages/${vxc.programs}"/>
-  <property name="remedy" value="run tools/package static, or delete build/packages/static to omit native programs"/>
+  <property name="remedy" value="run tools/package static or the container build, or delete build/packages/static to omit native programs"/>
 
   <macrodef name="pack">
     <attribute name="arch"/>
@@ -44,9 +44,9 @@
     <delete dir="${project.build.outputDirectory}/${resources}"/>
     <pack arch="x86_64" if:set="has.x86_64"/>
     <pack arch="aarch64" if:set="has.aarch64"/>
-    <echo level="warning" message="${project.artifactId} omits x86_64; tools/package static builds it"
+    <echo level="warning" message="${project.artifactId} omits x86_64; to include it, see docs/operators/build.md"
           unless:set="has.x86_64"/>
-    <echo level="warning" message="${project.artifactId} omits aarch64; tools/package static builds it"
+    <echo level="warning" message="${project.artifactId} omits aarch64; to include it, see docs/operators/build.md"
           unless:set="has.aarch64"/>
   </target>
 

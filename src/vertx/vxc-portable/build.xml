@@ -11,7 +11,7 @@
 
   <target name="zig">
     <available property="has.own.zig" file="${root}/build/zig/ziglang/zig"/> <!-- from tools/up -->
-    <property name="zig" value="${env.ZIG}" if:set="env.ZIG"/>
+    <property name="zig" value="${env.ZIG}" if:set="env.ZIG" unless:blank="${env.ZIG}"/>
     <property name="zig" value="${root}/build/zig/ziglang/zig" if:set="has.own.zig"/>
     <property name="zig" value="zig"/>
     <exec executable="${zig}" searchpath="true" failifexecutionfails="false" outputproperty="zig.version"

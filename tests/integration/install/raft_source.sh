@@ -97,6 +97,10 @@ nm "$checkout/build/second/libraft.a" >"$work/symbols"
 check 'the library has the engine' grep -q 'T raft_step$' "$work/symbols"
 equal "and, like Debian's, no assertions, even in a debug build" 0 "$(grep -c __assert_fail "$work/symbols")"
 
+check 'a build outside the checkout reads its archives' configure "$home/outside"
+equal 'and downloads nothing' 1 "$(downloads)"
+rm -r "$checkout/build/downloads"
+
 # Debian's cloud images list their mirrors in a file.
 echo "$mirror" >"$home/mirrors"
 echo "deb mirror+file:$home/mirrors bookworm main" >"$home/sources.list"
@@ -156,6 +160,9 @@ for system in fedora 'ubuntu debian'; do
     exits_with "${system% *}: tools/package names the container build" 2 'in a container' "$checkout/tools/package"
     equal 'and prints nothing else' 1 "$(wc -l <"$work/output")"
 done
+system_is fedora
+CC='cc -g' exits_with 'CC may have options' 1 'cmake --preset release' up
+JAVA_HOME=/nonexistent exits_with 'a wrong JAVA_HOME is named' 2 'JAVA_HOME is /nonexistent' "$checkout/tools/up" vertx
 mkdir -p "$work/java8/bin"
 ln -s /bin/false "$work/java8/bin/java"
 JAVA_HOME=$work/java8 exits_with 'an old JDK is refused' 2 'JDK 11 or newer' "$checkout/tools/up" vertx --no-install

@@ -80,6 +80,7 @@ equal 'its password is not printed' 0 "$(grep -c secret "$work/output")"
 
 # ---- proxies ----
 
+https_proxy=user:secret@127.0.0.1:9 exits_with 'an unreachable proxy is named' 1 'the proxy 127.0.0.1:9)' obtain
 echo 'user:p@ss+word' >"$served/password"
 exits_with 'a proxy that wants a password is reported' 1 407 obtain
 authenticated=${proxy/:\/\//://user:p%40ss+word@}
@@ -112,6 +113,8 @@ exits_with "the JVM's proxy works" 0 "$success" obtain -Dhttps.proxyHost=127.0.0
 printf '#!/bin/sh\ncase $* in env) exit 1 ;; *wasm32*) ;; *) exec "%s" "$@" ;; esac\n' "$ZIG" >"$checkout/zig"
 chmod +x "$checkout/zig"
 ZIG=$checkout/zig exits_with "the build does not need the location of zig's files" 0 "$success" again initialize
+mkdir -p "$checkout/build/zig/ziglang" && cp "$checkout/zig" "$checkout/build/zig/ziglang"
+ZIG='' exits_with 'an empty ZIG counts as unset' 0 "$success" again
 ZIG=$work/absent exits_with 'tools/up vertx reports a missing zig' 2 'Cannot run' "$checkout/tools/up" vertx --no-install
 check 'before it compiles anything' test ! -e "$checkout/build/release"
 finish

@@ -157,6 +157,11 @@ public final class FetchSources {
             connection.setRequestProperty("Authorization",
                     "Basic " + Base64.getEncoder().encodeToString(uri.getUserInfo().getBytes(UTF_8)));
         }
+        try {
+            connection.connect();
+        } catch (IOException e) {
+            throw proxy == null ? e : new IOException(e + " (the settings name the proxy " + proxy + ")", e);
+        }
         return connection;
     }
 

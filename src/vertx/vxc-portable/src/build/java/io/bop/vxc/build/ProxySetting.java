@@ -23,6 +23,7 @@ final class ProxySetting extends Authenticator {
             + "(?:(?<user>[^:]*):(?<password>.*)@)?(?<host>\\[.*]|[^:/@]+)(?::(?<port>\\d{1,5}))?/?");
 
     private final Proxy proxy;
+    private final String address;
     private final PasswordAuthentication credentials; // null: none
     private final String directHosts;
 
@@ -30,6 +31,7 @@ final class ProxySetting extends Authenticator {
     ProxySetting(String scheme, String host, String port, String user, String password, String directHosts) {
         proxy = new Proxy(scheme != null && scheme.startsWith("socks") ? Proxy.Type.SOCKS : Proxy.Type.HTTP,
                 InetSocketAddress.createUnresolved(host, port == null ? DEFAULT_PORT : Integer.parseInt(port)));
+        address = host + (port == null ? "" : ":" + port);
         credentials = user == null ? null
                 : new PasswordAuthentication(user, Objects.toString(password, "").toCharArray());
         this.directHosts = Objects.toString(directHosts, "");
@@ -58,6 +60,11 @@ final class ProxySetting extends Authenticator {
         HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection(direct ? Proxy.NO_PROXY : proxy);
         connection.setAuthenticator(this);
         return connection;
+    }
+
+    @Override
+    public String toString() {
+        return address;
     }
 
     @Override
