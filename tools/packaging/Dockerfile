@@ -1,11 +1,13 @@
 # Builds the release artifacts on any host with a container engine (docs/operators/build.md). In the checkout:
 #
-#   docker build -f tools/packaging/Dockerfile -o build/packages .
+#   docker build -f tools/packaging/Dockerfile --ulimit nofile=4096:4096 -o build/packages .
 
 ARG BASE=debian:12
 FROM $BASE AS build
 ENV LANG=C.UTF-8
 WORKDIR /source
+# zig opens all object files of its C library at once, and Podman may allow only 1024.
+RUN ulimit -Sn 4096 || { echo 'the limit of open files is too low: add --ulimit nofile=4096:4096' >&2 && exit 2; }
 
 # A separate layer, so that a change to the source does not install the tools again.
 COPY tools/lib tools/lib

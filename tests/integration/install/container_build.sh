@@ -29,6 +29,8 @@ copy_checkout "$work/checkout"
 cd "$work/checkout" || exit
 chmod -R a+x . # as a Windows host presents the files
 mkdir -p build/lto && echo 'from the host' >build/lto/build.ninja
+exits_with 'a low limit of open files is refused at once' 2 'STEP "RUN ulimit' \
+    engine build --pull=never --ulimit nofile=1024:1024 -f tools/packaging/Dockerfile .
 read -r -a command < <(sed -n 's/^[$] docker build //p' docs/operators/build.md)
 exits_with "the manual's command builds" 0 'portable, native x86_64, native aarch64' \
     engine build --pull=never "${command[@]}" || finish
