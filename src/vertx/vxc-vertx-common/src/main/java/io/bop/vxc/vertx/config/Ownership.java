@@ -68,7 +68,7 @@ final class Ownership implements AutoCloseable {
         file.unlockAll();
         boolean others = file.isLocked() && tryLockOwnerByte();
         file.unlockAll();
-        return others;
+        return others && file.isLocked(); // the first lock may have been that of a node that has exited since
     }
 
     @Override
