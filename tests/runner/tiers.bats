@@ -11,7 +11,7 @@ setup() {
     cp -r "$top"/tools/{lib,test} tools
     cp -r "$top/tests/runner" tests
     printf '%s() { :; }\n' install_packages install_linters install_zig >>tools/lib/packages.sh
-    sed -i 's/^root_tiers=.*/root_tiers=/' tools/test
+    echo 'id() { echo "${CASE_UID:-0}"; }' >>tools/lib/common.sh
     cat >CMakeLists.txt <<'END'
 cmake_minimum_required(VERSION 3.22)
 project(example NONE)
@@ -73,4 +73,20 @@ runs() {
     [[ $ran = *last* && $ran != *default* && ${lines[-1]} = '11 passed, 0 failed' ]]
     runs .ci/run
     [ "$(wc -l <ran)" -eq 9 ]
+}
+
+@test "a test that needs root is refused before the build" {
+    printf 'vxc_add_test(%s TIER full COMMAND sh tests/case full)\n' integration.disk tsan.unit >>CMakeLists.txt
+    for selection in system full integration.disk; do
+        CASE_UID=1000 runs tools/test "$selection"
+        [[ $status = 2 && $output = *'run it as root' && $output != *building* ]]
+    done
+    CASE_UID=1000 runs tools/test tsan
+    [ "$ran: $status" = 'full: 0' ]
+}
+
+@test "an unknown sanitizer is refused" {
+    echo 'vxc_add_test(unit SANITIZE asan msan COMMAND true)' >>CMakeLists.txt
+    runs tools/test
+    [[ $status = 1 && $output = *'SANITIZE takes asan and tsan'* ]]
 }
