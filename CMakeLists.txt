@@ -72,7 +72,8 @@ endif()
 # What this one says depends on how much a compiler's optimizer sees: the next compiler may err.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    add_compile_options(-g -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+    # Packages get full debug information. Line numbers are enough for a stack trace, and compile a fifth faster.
+    add_compile_options($<IF:$<BOOL:${VXC_LTO}>,-g,-g1> -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
     add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 set(product_options "")
@@ -97,8 +98,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
             list(APPEND product_options -ffat-lto-objects)
             add_link_options(-fno-lto)
         endif()
-    elseif(VXC_STATIC)
-        list(APPEND product_options -g1) # enough to resolve a stack trace
     endif()
 endif()
 if(VXC_SANITIZE)

@@ -31,7 +31,7 @@ add_custom_target(tsan_tests)
 function(vxc_test_code NAME LAYER)
     target_include_directories(${NAME} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(${NAME} PRIVATE ${ARGN} PkgConfig::CMOCKA)
-    # Copying the debug information takes half of each link. The presets asan and coverage keep it.
+    # Copying the debug information slows each link. The presets asan and coverage keep it.
     target_compile_options(${NAME} PRIVATE $<$<CONFIG:Release>:-g0>)
     target_link_options(${NAME} PRIVATE $<$<CONFIG:Release>:LINKER:--strip-debug>)
     # Optimizing a test takes longer than running it, unless it generates and compares much data.

@@ -31,6 +31,9 @@ vxc_layer(cli
         top/top_screen.c top/top_view.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
     LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT PkgConfig::EVENT)
+if(VXC_SANITIZE)
+    target_compile_options(vxc_cli PRIVATE -O0) # optimizing it takes longer than the tests spend in it
+endif()
 vxc_program(vxc SOURCES main.c LINK vxc_cli)
 # Of the node only the identity of a data directory is used: libuv need not be loaded.
 target_link_options(vxc PRIVATE LINKER:--as-needed)

@@ -10,6 +10,12 @@ include(CMakePackageConfigHelpers)
 # Raised when the binary interface changes so that older programs would not run (tests/abi). Not tied
 # to the version: additions leave it alone.
 set(VXC_SOVERSION 1)
+# tests/abi reads the types of the exported functions from the debug information of the layers that define them.
+foreach(layer vxc_base vxc_client vxc_node)
+    if(TARGET ${layer})
+        target_compile_options(${layer} PRIVATE $<$<CONFIG:Release>:-g2>)
+    endif()
+endforeach()
 
 # vxc_exports(FILE VERSION HEADER…): the functions that the headers declare, as FILE.list for objcopy, as
 # FILE.wanted for the linker, which takes what they need out of the archives, and as FILE.map, which gives
