@@ -31,7 +31,13 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     m.hello_reply.connection_id = caller->id;
     m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
     m.hello_reply.primary = vxc_gateway_serves(g) == 0;
-    m.hello_reply.primary_address = vxc_membership_address(g, status.primary_id);
+    /* A client that stayed without learning the cluster id could not verify the other members, and
+     * so could never fail over to them. */
+    if (m.hello_reply.primary && !vxc_fsm_bootstrapped(g->options.fsm)) {
+        m.hello_reply.primary = false;
+    } else {
+        m.hello_reply.primary_address = vxc_membership_address(g, status.primary_id);
+    }
     m.hello_reply.frame_size_max = VXC_FRAME_SIZE_MAX;
     m.hello_reply.refusal = vxc_slice_of_string(caller->refusal != NULL ? caller->refusal : "");
     m.hello_reply.user = vxc_slice_of_string(vxc_identity_name(caller));

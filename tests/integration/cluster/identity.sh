@@ -60,6 +60,26 @@ has_id() { member_reports "$1" cluster_id "$2"; }
 three=$(list 1 2 3)
 five=$(list 1 2 3 4 5)
 
+# ---- a client that connects during the first election ----
+
+# Slow flushes extend the time between that election and the commit of the cluster id.
+first_primary_has_id() {
+    touch "$work/slow"
+    PYTHONPATH=$repository/tests/lib timeout "$hang_seconds" python3 - "${member_ports[@]:1:2}" <<'END'
+import itertools, sys, time, wire
+for node in itertools.cycle([wire.Connection(f"127.0.0.1:{port}") for port in sys.argv[1:]]):
+    hello = node.ask("hello", version_min=1, version_max=1)
+    if hello.primary:
+        sys.exit(not any(hello.cluster_id))
+    time.sleep(0.01)
+END
+}
+for id in 1 2; do
+    LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=100 SLOW_FLUSH_WHILE=$work/slow member_start "$id" --initial-cluster "$three"
+done
+check 'the first primary reports the cluster id, which a client needs to fail over' first_primary_has_id
+wipe 1 2
+
 # ---- founders with different lists, none of which has begun ----
 
 member_start 1 --initial-cluster "$three"

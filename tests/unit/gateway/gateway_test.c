@@ -509,6 +509,32 @@ static void a_backup_answers_hello_and_proposes_nothing(void **state)
     client_close(&c);
 }
 
+static void bootstrap(struct world *w)
+{
+    const struct vxc_command command = {.op = VXC_OP_BOOTSTRAP,
+                                        .value = vxc_slice_of_string("0123456789abcdef")};
+
+    (void)fixture_run(&w->state, &command);
+    assert_true(vxc_fsm_bootstrapped(w->state.fsm));
+}
+
+static void hello_reports_the_primary_only_with_a_cluster_id(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    struct vxc_message m;
+
+    client_open(w, &c);
+    client_expect(&c, hello(&c, ""), VXC_KIND_HELLO_REPLY, &m);
+    assert_false(m.hello_reply.primary);
+    assert_int_equal(m.hello_reply.primary_address.size, 0);
+    bootstrap(w);
+    client_expect(&c, hello(&c, ""), VXC_KIND_HELLO_REPLY, &m);
+    assert_true(m.hello_reply.primary);
+    assert_slice_is(m.hello_reply.cluster_id, "0123456789abcdef");
+    client_close(&c);
+}
+
 static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **state)
 {
     struct world *w = *state;
@@ -519,6 +545,7 @@ static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **s
 
     client_open(w, &reader);
     client_open(w, &writer);
+    bootstrap(w);
     store(w, &writer, "k", "of the default namespace");
     world_follow(w, 2);
     client_expect(&reader, hello(&reader, "orders"), VXC_KIND_HELLO_REPLY, &m);
@@ -1568,6 +1595,7 @@ int main(void)
         TEST(the_original_protocol_is_redirected),
         TEST(ping_status_and_members_are_answered_by_any_node),
         TEST(a_backup_answers_hello_and_proposes_nothing),
+        TEST(hello_reports_the_primary_only_with_a_cluster_id),
         TEST(a_namespace_that_a_backup_has_not_got_is_empty_until_it_has),
         TEST(a_session_is_cut_when_the_role_is_lost_and_lives_on),
         TEST(pending_requests_are_answered_before_the_cut),
