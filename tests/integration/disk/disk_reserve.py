@@ -22,6 +22,7 @@ RANDOM = random.Random(announce_seed())
 ERROR_REPLY = wire.KINDS["error_reply"]
 BATCH_BYTES = 1 << 20
 VALUE_SIZE_MAX = (16 << 20) - (128 << 10)
+SESSION_TIMEOUT_MS_MAX = 3_600_000
 STALL = pathlib.Path(WORK, "stall.flush")  # commits block while it exists
 
 
@@ -143,7 +144,7 @@ def ask(node, name, **fields):
 def application(node):
     """The writes of a Vert.x node that starts. Yields its connection."""
     with contextlib.closing(node.connect()) as connection:
-        connection.open_session()
+        connection.open_session(SESSION_TIMEOUT_MS_MAX)  # it sends no pings during the caller's work
         for name, fields in (("watch_add", {"kind": 1, "name": "m"}),
                              ("node_join", {"node_id": "n"}),
                              ("node_set_info", {"info": "host:1"}),
@@ -167,11 +168,11 @@ def register_until_rejected(connection):
 
 def await_commit(node):
     applied = node.status()["applied_index"]
-    until(lambda: node.status()["lmdb_applied_index"] >= applied, what="the commit does not succeed")
+    until(lambda: node.status()["lmdb_applied_index"] >= applied, BULK_SECONDS, "the commit does not succeed")
 
 
 def await_writes(node, size):
-    until(lambda: not put_batch(node, size)[1], what="writes are not accepted again")
+    until(lambda: not put_batch(node, size)[1], BULK_SECONDS, "writes are not accepted again")
     await_commit(node)
     until(lambda: not node.status()["no_space"], what="the status still reports no space")
 
