@@ -146,7 +146,7 @@ enum vxc_words_end vxc_words_split(const char *line, struct vxc_words *words)
     enum vxc_words_end end = VXC_WORDS_WHOLE;
 
     *words = (struct vxc_words){.last_at = strlen(line), .last_ends = true};
-    for (; *s.at != '\0' && end == VXC_WORDS_WHOLE; s.at++) {
+    for (; end == VXC_WORDS_WHOLE && *s.at != '\0'; s.at++) {
         end = take(&s);
     }
     end_word(&s);
