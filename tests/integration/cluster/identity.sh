@@ -65,13 +65,13 @@ five=$(list 1 2 3 4 5)
 # Slow flushes extend the time between that election and the commit of the cluster id.
 first_primary_has_id() {
     touch "$work/slow"
-    PYTHONPATH=$repository/tests/lib timeout "$hang_seconds" python3 - "${member_ports[@]:1:2}" <<'END'
-import itertools, sys, time, wire
-for node in itertools.cycle([wire.Connection(f"127.0.0.1:{port}") for port in sys.argv[1:]]):
-    hello = node.ask("hello", version_min=1, version_max=1)
-    if hello.primary:
-        sys.exit(not any(hello.cluster_id))
-    time.sleep(0.01)
+    PYTHONPATH=$repository/tests/lib python3 - "$VXC_BIN/vxcd" "$work/client" "${member_ports[@]:1:2}" <<'END'
+import sys, daemon, wire
+nodes = [wire.Connection(f"127.0.0.1:{port}") for port in sys.argv[3:]]
+def primaries():
+    hellos = [node.ask("hello", version_min=1, version_max=1) for node in nodes]
+    return [hello for hello in hellos if hello.primary]
+assert any(daemon.until(primaries, what="no primary is elected")[0].cluster_id), "the id is all zeros"
 END
 }
 for id in 1 2; do
