@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2120,SC2154 # it shares variables with common.sh and the scripts
 # A Windows JDK under Wine, in a new prefix. The user's name has a space, and characters that the code page lacks.
 
-wine=/usr/lib/wine/wine64
+# With address randomization, a new process sometimes has its heap at an address that Wine needs, and fails to start.
+wine=(/usr/bin/setarch --addr-no-randomize /usr/lib/wine/wine64)
 wine_user='Zoë 日本'
 wine_profile=$work/wine/drive_c/users/$wine_user
 
@@ -24,11 +25,11 @@ start_wine() {
         'WINEDLLOVERRIDES=mscoree,mshtml=' "WINEPATH=${path%;}")
     windows_java=$package/Library/lib/jvm/bin/java.exe
     java=$work/java
-    printf '#!/bin/sh\nexec %q %q "$@"\n' "$wine" "$windows_java" >"$java"
+    printf '#!/bin/sh\nexec %s %q "$@"\n' "${wine[*]}" "$windows_java" >"$java"
     chmod +x "$java"
     options=(-Dline.separator=$'\n')
     at_exit stop_wine
-    required 'Wine creates a prefix' env -i "${environment[@]}" "$wine" wineboot --init
+    required 'Wine creates a prefix' env -i "${environment[@]}" "${wine[@]}" wineboot --init
 }
 
 # The command lines have Windows paths, so the prefix in the environment identifies this test's nodes.

@@ -173,7 +173,7 @@ public final class Authority {
                 throw new IllegalStateException(command + ": " + new String(Files.readAllBytes(log), UTF_8));
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("openssl is missing", e);
+            throw new UncheckedIOException("cannot run openssl: " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
