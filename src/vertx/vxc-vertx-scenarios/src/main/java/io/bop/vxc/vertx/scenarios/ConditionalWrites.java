@@ -20,6 +20,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,12 +51,15 @@ public abstract class ConditionalWrites extends Scenario {
 
     /** Calls the action with each number below WRITERS * ROUNDS, from several threads. */
     private static void concurrently(IntConsumer action) {
-        List<CompletableFuture<Void>> writers = IntStream.range(0, WRITERS)
-                .mapToObj(writer -> CompletableFuture.runAsync(
-                        () -> IntStream.range(writer * ROUNDS, (writer + 1) * ROUNDS).forEach(action),
-                        task -> new Thread(task).start()))
-                .collect(toList());
-        writers.forEach(Wait::of);
+        ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
+        try {
+            List<CompletableFuture<Void>> calls = IntStream.range(0, WRITERS * ROUNDS)
+                    .mapToObj(number -> CompletableFuture.runAsync(() -> action.accept(number), writers))
+                    .collect(toList());
+            calls.forEach(Wait::of); // one hang timeout per call, because the total time grows with ROUNDS
+        } finally {
+            writers.shutdownNow();
+        }
     }
 
     @Test
