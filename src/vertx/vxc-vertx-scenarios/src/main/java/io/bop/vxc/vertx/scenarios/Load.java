@@ -36,6 +36,7 @@ public abstract class Load extends Scenario {
     private static final int ADDRESSES = 10_000;
     private static final int CONSUMERS = Settings.number("VXC_JAVA_CONSUMERS", 5_000);
     private static final int NODES = Settings.number("VXC_JAVA_NODES", 50);
+    private static final long HANG_MS_PER_CONSUMER = 15;
     private static final int PUBLISH_PAUSE_MS = 250;
     private static final int SAMPLES = 100;
     private static final int WRITES = 20_000;
@@ -190,7 +191,7 @@ public abstract class Load extends Scenario {
 
     /** Vert.x copies its own handlers for each change, which takes minutes at the largest size on a busy machine. */
     private static <T> T slowly(Future<T> future) {
-        Wait.until("Vert.x finishes", Wait.NEVER_MS, future::isComplete);
+        Wait.until("Vert.x finishes", Wait.HANG_MS + CONSUMERS * HANG_MS_PER_CONSUMER, future::isComplete);
         return of(future);
     }
 
