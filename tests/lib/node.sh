@@ -31,7 +31,7 @@ done
 clean_up() {
     trap - EXIT
     local i
-    [ -z "$node" ] || { kill -9 "$node" && wait "$node"; } 2>/dev/null
+    [ -z "${node:-}" ] || { kill -9 "$node" && wait "$node"; } 2>/dev/null
     for ((i = ${#exit_hooks[@]} - 1; i >= 0; i--)); do
         eval "${exit_hooks[$i]}"
     done
