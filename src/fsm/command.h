@@ -31,8 +31,9 @@ enum {
     VXC_FORMAT_SITES = 4,     /* sites of members, failovers */
     VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy ephemeral objects */
     VXC_FORMAT_TOPOLOGY = 5,  /* the intended topology */
-    VXC_FORMAT_LATEST = VXC_FORMAT_EPHEMERAL,
-    VXC_FORMAT_LATEST_PEER_VERSION = 6, /* members that support it speak this peer protocol */
+    VXC_FORMAT_EXPIRY = 6,    /* expired entries are removed in the background */
+    VXC_FORMAT_LATEST = VXC_FORMAT_EXPIRY,
+    VXC_FORMAT_LATEST_PEER_VERSION = 7, /* members that support it speak this peer protocol */
 };
 
 enum vxc_command_flags {

@@ -29,6 +29,7 @@ static inline const char *vxc_format_oldest_release(unsigned format)
     return format <= VXC_FORMAT_LISTS       ? "0.1.0"
            : format <= VXC_FORMAT_SITES     ? "0.2.0"
            : format <= VXC_FORMAT_EPHEMERAL ? "0.3.0"
+           : format <= VXC_FORMAT_EXPIRY    ? "0.4.0"
                                             : NULL;
 }
 
