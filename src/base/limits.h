@@ -85,6 +85,24 @@
 /* Abandoned connections that a client keeps open. Each was silent for seconds, or is closed by a
  * node that is no longer the primary, so a lease expires before there are this many. */
 #define VXC_CLIENT_PARKED_MAX 8u
+/* Connections that a client keeps while it searches for the primary: seven members and a load
+ * balancer. */
+#define VXC_CLIENT_KEPT_MAX 8u
+/* ms after which such a connection is replaced. Each handshake with a load balancer is a chance to
+ * reach another node, so the time starts at an election timeout there. */
+#define VXC_CLIENT_KEPT_MS_MIN 500u
+#define VXC_CLIENT_KEPT_MS_MAX 30000u
+/* ms without a pong until a client tests the path to the primary with a TCP connection, and ms for
+ * that connection: more than a WAN round trip and a retransmission. */
+#define VXC_CLIENT_PATH_CHECK_MS 500u
+/* ms without such tests after one has failed, so that a congested link costs few reconnections */
+#define VXC_CLIENT_PATH_CHECK_PAUSE_MS 30000u
+/* ms for which a request, or a report of an unreachable primary, counts as evidence. A client sends
+ * no reports while it tries the primary, which takes 1,250 with a session of 10 s. */
+#define VXC_REACH_WINDOW_MS 1500u
+/* ms by which a new primary postpones an expiry at most while other sessions are being resumed:
+ * 15,000 TLS handshakes. The locks of a dead client are released that much later. */
+#define VXC_LEASE_POSTPONE_MS_MAX 30000u
 /* ms after a stall during which no grace period expires, for clients that close a silent
  * connection. It covers the interval between lease checks, their backoff and their reconnect. */
 #define VXC_LEASE_RECONNECT_MS 3000u
@@ -392,15 +410,15 @@
 /* bytes and steps of one handshake: one with the longest chain of certificates takes half */
 #define VXC_TLS_HANDSHAKE_SIZE_MAX  (64u * VXC_KIB)
 #define VXC_TLS_HANDSHAKE_STEPS_MAX 8u
-/* handshakes that are given to the thread at a time: a tenth of a second of its work. The others
- * wait in order, and who leaves meanwhile costs nothing */
+/* Handshake steps of each priority that the thread has at a time: a tenth of a second of its work.
+ * The others wait without any TLS state. */
 #define VXC_TLS_JOBS_MAX 64u
 /* addresses of members without TLS that are known, while clear text is accepted: a cluster's */
 #define VXC_TLS_CLEAR_ADDRESSES_MAX 16u
 /* ms after which the files are looked at again */
 #define VXC_TLS_LOOK_MS 60000u
-/* ms for the handshake with a node, doubled by each failure: a thousand clients that come together
- * after a failover take a second or two, and who leaves before his turn comes again behind them */
+/* ms that a client waits for a handshake before it tries other nodes. A thousand clients take a
+ * second or two after a failover. It doubles each time that the connection cannot be kept. */
 #define VXC_TLS_PATIENCE_MS_MIN 2000u
 #define VXC_TLS_PATIENCE_MS_MAX 8000u
 

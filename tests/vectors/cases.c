@@ -310,6 +310,8 @@ static const struct vector all_vectors[] = {
 
     /* ---- sites ---- */
     REQUEST("hello_staleness", HELLO, hello, .version_min = 1, .version_max = 1, .client_name = S("app"), .namespace_name = S(""), .max_staleness_ms = 500),
+    REQUEST("hello_unreachable", HELLO, hello, .version_min = 1, .version_max = 1, .client_name = S("app"), .namespace_name = S(""), .process_id = 77, .unreachable_term = 9),
+    REPLY("hello_reply_term", HELLO_REPLY, hello_reply, .version = 1, .node_id = 2, .cluster_id = S(ID_16), .connection_id = 7, .server_version = S("0.4.0"), .primary_address = S("10.0.0.1:7400"), .frame_size_max = 16777216, .epoch = 1, .term = 9),
     REPLY("hello_reply_epoch", HELLO_REPLY, hello_reply, .version = 1, .node_id = 4, .cluster_id = S(ID_16), .connection_id = 7, .server_version = S("0.2.0"), .frame_size_max = 16777216, .epoch = 2, .site = S("west")),
     RECORD("member_info_site", MEMBER_INFO, member_info, .id = 4, .address = S("10.1.0.4:7400"), .match_index = 880, .silent_ms = {true, 12}, .site = S("west"), .lag_ms = {true, 240}),
     REQUEST("site_switchover", SITE_SWITCHOVER, site_switchover, .site = S("west")),

@@ -55,7 +55,7 @@ final class Handshake {
         long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
-                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
+                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs, 0L, 0L);
     }
 
     /**

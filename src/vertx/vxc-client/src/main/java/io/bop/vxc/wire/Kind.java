@@ -104,10 +104,11 @@ public enum Kind {
     ITEMS_REPLY(106, REPLY, null, "index:U64 items:ITEMS"),
     HELLO(110, WRITE, "hello_reply",
             "version_min:U8 version_max:U8 features:U64 client_name:BYTES namespace_name:BYTES token:BYTES "
-            + "max_staleness_ms:U32"),
+            + "max_staleness_ms:U32 process_id:U64 unreachable_term:U64"),
     HELLO_REPLY(111, REPLY, null,
             "version:U8 features:U64 node_id:U64 cluster_id:BYTES connection_id:U64 server_version:BYTES primary:BOOL "
-            + "primary_address:BYTES frame_size_max:U64 refusal:BYTES user:BYTES levels:U8 epoch:U64 site:BYTES"),
+            + "primary_address:BYTES frame_size_max:U64 refusal:BYTES user:BYTES levels:U8 epoch:U64 site:BYTES "
+            + "term:U64"),
     USE_NAMESPACE(112, WRITE, "done_reply", "namespace_name:BYTES"),
     NAMESPACE_LIST(113, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_OPEN(120, WRITE, "session_reply", "timeout_ms:U32 name:BYTES close_grace_ms:U32"),

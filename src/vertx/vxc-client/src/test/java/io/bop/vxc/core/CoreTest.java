@@ -326,7 +326,7 @@ class CoreTest {
         Asked hello = peer.take(Kind.HELLO);
         assertEquals(15, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
-                Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE);
+                Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE, 1L);
         peer.answerSession();
         assertTrue(peer.core.server().supportsDeltaEvents());
         peer.told.clear();

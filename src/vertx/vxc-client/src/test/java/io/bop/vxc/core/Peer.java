@@ -226,7 +226,7 @@ final class Peer implements CoreListener {
 
     void answerHello(boolean primary, String address) {
         reply(take(Kind.HELLO), Kind.HELLO_REPLY, 1L, 0L, 7L, new byte[16], 1L, bytes("0.1.0"), primary, bytes(address),
-                1L << 24, NONE, NONE, 1L, 1L, NONE);
+                1L << 24, NONE, NONE, 1L, 1L, NONE, 1L);
     }
 
     void answerSession() {

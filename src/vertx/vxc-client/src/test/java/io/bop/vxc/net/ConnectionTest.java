@@ -73,7 +73,7 @@ class ConnectionTest implements CoreListener {
                 send.accept(reply(frame, Kind.HELLO_REPLY, 1L, 0L, (long) port, new byte[16], 1L, bytes("0.1.0"), leads,
                         bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port), 1L << 24,
                         bytes(refuses && !released ? "unknown token" : ""), bytes(released ? "" : "shop"),
-                        refuses || released ? 0L : 1L, 0L, bytes("")));
+                        refuses || released ? 0L : 1L, 0L, bytes(""), 1L));
             } else if (refuses && m.kind != Kind.PING) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L,
                         bytes("shop: unknown token")));

@@ -81,7 +81,7 @@ final class SimulatedSites {
             byte[] id = new byte[16];
             id[0] = (byte) cluster;
             return new Message(Kind.HELLO_REPLY, 1L, 0L, (long) port, id, 1L, NONE, isPrimary(),
-                    bytes(primary == null ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch, bytes(site));
+                    bytes(primary == null ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch, bytes(site), 1L);
         }
 
         void announceMembers() {

@@ -131,7 +131,7 @@ public abstract class BadServers extends Scenario {
         Message hello = new Message(Kind.HELLO_REPLY, 1L, 0L, server.id, new byte[16], 1L,
                 client.server().version().getBytes(StandardCharsets.UTF_8), true,
                 ("localhost:" + server.port).getBytes(StandardCharsets.UTF_8), 1L, new byte[0],
-                "(local)".getBytes(StandardCharsets.UTF_8), 1L, 1L, "default".getBytes(StandardCharsets.UTF_8));
+                "(local)".getBytes(StandardCharsets.UTF_8), 1L, 1L, "default".getBytes(StandardCharsets.UTF_8), 1L);
         Message session = new Message(Kind.SESSION_REPLY, 1L, 1L, new byte[16], 1L, false, false);
         return 2 * Frame.HEADER_SIZE + hello.encode().length + session.encode().length;
     }
