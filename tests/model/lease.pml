@@ -3,7 +3,9 @@
  * Time is discrete, and the clocks do not drift: the simulator covers that. By default, any step
  * can be delayed indefinitely, which includes pauses and partitions; connections are reset or time
  * out, and the primary is deposed. With SHORT_OUTAGE, every step is immediate, except during one
- * disk stall or packet loss of less than half the timeout. variants.txt lists the other macros. */
+ * disk stall or packet loss of less than half the timeout. With BACKLOG in addition, the outage
+ * instead delays responses for any time, but not unrequested renewals. variants.txt lists the other
+ * macros. */
 
 #define TIMEOUT      8
 #define TIMEOUT_SAFE 7 /* the client's share of it */
@@ -16,7 +18,7 @@
 #define CONNECTIONS  3 /* each is used once, in order */
 #define NONE         255
 
-mtype = { CURRENT, PARKED, CLOSED, IDLE, REQUEST, RECEIVED, RESPONSE };
+mtype = { CURRENT, PARKED, CLOSED, IDLE, REQUEST, RECEIVED, RESPONSE, ASKED, CONFIRMED };
 
 /* Connections. The first request on each one is a resume, and the others are pings. */
 mtype socket[CONNECTIONS]; /* the client's end */
@@ -29,6 +31,12 @@ byte first_of_term;           /* earlier connections lead to a deposed primary *
 /* The client. Timers count down. */
 byte client_lease = TIMEOUT_SAFE, client_grace = NONE, backoff;
 byte request_age;
+byte silence; /* since a request was sent or a renewal arrived; only with BACKLOG */
+
+/* An unrequested renewal on the latest connection. The client can only overestimate its age, so the
+ * true age is the worst case for exclusion. */
+mtype renewal = IDLE;
+byte renewal_age;
 
 /* The current primary. */
 byte server_lease = TIMEOUT, server_grace = NONE;
@@ -36,14 +44,20 @@ byte bound; /* the session's latest connection */
 bool expired;
 
 byte stall, loss;
-bool had_outage;
+bool backlog, had_outage;
 
 #define latest        (used - 1)
 #define is_deposed(c) (c < first_of_term)
 #define believes      (client_lease > 0 && client_grace > 0)
+#define is_silent     ((BACKLOG -> silence : request_age) >= SILENCE)
 
 inline count_down(timer) {
     timer = (timer == 0 || timer == NONE -> timer : timer - 1)
+}
+
+inline forget_renewal() {
+    renewal = IDLE;
+    renewal_age = 0
 }
 
 inline client_closes(c) {
@@ -57,10 +71,10 @@ inline server_closes(c, by_peer) {
     server_grace = (by_peer && c == bound && !is_deposed(c) -> GRACE : server_grace)
 }
 
-inline renew_on_client(c) {
-    client_lease = TIMEOUT_SAFE - request_age;
+inline renew_on_client(c, age) {
+    client_lease = (TIMEOUT_SAFE - age > client_lease -> TIMEOUT_SAFE - age : client_lease);
     client_grace = NONE;
-    request_age = 0;
+    silence = 0;
     for (i : 0 .. c - 1) {
         socket[i] = CLOSED
     }
@@ -90,10 +104,14 @@ end:
     :: d_step { socket[c] == CURRENT && message[c] == IDLE && is_open[c] &&
                 client_lease <= TIMEOUT_SAFE - PING ->
                 message[c] = REQUEST; request_age = 0 }
-    :: d_step { socket[c] == CURRENT && message[c] == RESPONSE && loss == 0 ->
-                message[c] = IDLE; renew_on_client(c) }
-    :: atomic { socket[c] == CURRENT && request_age >= SILENCE ->
-                request_age = 0;
+    :: d_step { socket[c] == CURRENT && message[c] == RESPONSE && loss == 0 && !backlog ->
+                message[c] = IDLE; renew_on_client(c, request_age); request_age = 0 }
+    :: d_step { socket[c] == CURRENT && renewal == CONFIRMED && loss == 0 &&
+                !(backlog && RENEWAL_WAITS_FOR_DATA) ->
+                renewal_age = (RENEWAL_COUNTS_FROM_ARRIVAL -> 0 : renewal_age);
+                renew_on_client(c, renewal_age); forget_renewal() }
+    :: atomic { socket[c] == CURRENT && is_silent ->
+                request_age = 0; silence = 0; forget_renewal();
                 select (backoff : 0 .. BACKOFF_MAX);
                 if
                 :: SILENT_CONNECTION_CLOSED -> client_closes(c)
@@ -102,7 +120,7 @@ end:
     :: d_step { (socket[c] == CURRENT || socket[c] == PARKED) && !is_open[c] && loss == 0 ->
                 client_closes(c) }
     :: d_step { c == used && socket[latest] != CURRENT && backoff == 0 && loss == 0 ->
-                used++; socket[c] = CURRENT; is_open[c] = true;
+                used++; socket[c] = CURRENT; is_open[c] = true; forget_renewal();
                 message[c] = REQUEST; request_age = 0 }
 
     /* The server. */
@@ -111,6 +129,15 @@ end:
                 server_lease = (c == bound && !is_deposed(c) -> TIMEOUT : server_lease) }
     :: d_step { is_open[c] && message[c] == RECEIVED && stall == 0 -> respond(c) }
     :: d_step { is_open[c] && socket[c] == CLOSED && loss == 0 -> server_closes(c, true) }
+
+    /* The server counts a delayed connection as contact, and then asks for a round. */
+    :: d_step { RENEWALS && socket[c] == CURRENT && is_open[c] && is_resumed[c] &&
+                renewal == IDLE && (!SHORT_OUTAGE || silence > 0) ->
+                renewal = ASKED;
+                server_lease = (is_deposed(c) -> server_lease : TIMEOUT) }
+    :: d_step { socket[c] == CURRENT && is_open[c] && renewal == ASKED &&
+                (!is_deposed(c) || RENEWAL_WITHOUT_QUORUM) ->
+                renewal = CONFIRMED }
 
 #if !SHORT_OUTAGE
     /* A keepalive timeout, and a reset. */
@@ -133,6 +160,8 @@ inline tick() {
     count_down(server_grace);
     count_down(stall);
     count_down(loss);
+    renewal_age = renewal_age + (renewal != IDLE && renewal_age < TIMEOUT_SAFE);
+    silence = silence + (BACKLOG && socket[latest] == CURRENT && message[latest] != IDLE);
     request_age = request_age +
         (socket[latest] == CURRENT && message[latest] != IDLE && request_age < TIMEOUT_SAFE)
 }
@@ -156,7 +185,8 @@ end:
     :: atomic { server_lease == 0 || server_grace == 0 ->
                 expired = true;
                 exclusion = !believes && !(socket[latest] == CURRENT &&
-                    message[latest] == RESPONSE && request_age < TIMEOUT_SAFE);
+                    (message[latest] == RESPONSE && request_age < TIMEOUT_SAFE ||
+                     renewal == CONFIRMED && renewal_age < TIMEOUT_SAFE));
                 assert(exclusion);
                 no_needless_expiry = !SHORT_OUTAGE;
                 assert(no_needless_expiry);
@@ -165,11 +195,12 @@ end:
     /* Promela's timeout: no other step is possible. */
     :: atomic { timeout ->
                 tick();
-                no_needless_expiry = believes;
+                no_needless_expiry = believes && (!BACKLOG || used == 1);
                 assert(no_needless_expiry);
                 if
-                :: !had_outage -> had_outage = true; select (stall : 1 .. OUTAGE_MAX)
-                :: !had_outage -> had_outage = true; select (loss : 1 .. OUTAGE_MAX)
+                :: BACKLOG -> backlog = !backlog
+                :: !BACKLOG && !had_outage -> had_outage = true; select (stall : 1 .. OUTAGE_MAX)
+                :: !BACKLOG && !had_outage -> had_outage = true; select (loss : 1 .. OUTAGE_MAX)
                 :: true
                 fi }
 #else
