@@ -106,6 +106,23 @@
 /* ms after a stall during which no grace period expires, for clients that close a silent
  * connection. It covers the interval between lease checks, their backoff and their reconnect. */
 #define VXC_LEASE_RECONNECT_MS 3000u
+/* Unrequested renewals per session timeout, and the range of ms between them. The first one takes
+ * up to two intervals, which is half of the silence that a client tolerates. The minimum limits the
+ * cost of sampling all connections. */
+#define VXC_RENEWALS_PER_LEASE 16u
+#define VXC_RENEWAL_MS_MIN     20u
+#define VXC_RENEWAL_MS_MAX     (VXC_CLIENT_SILENCE_MS / 4)
+/* bytes received in one such interval that suggest a queue in the client */
+#define VXC_RENEWAL_UPLOAD_BYTES (16u * VXC_KIB)
+/* session timeouts for which a pause counts as contact; a live client reconnects after 10 */
+#define VXC_PAUSE_LEASES_MAX 12u
+/* send times that a client keeps per session timeout; a renewal loses at most one interval */
+#define VXC_CLIENT_SEND_MARKS 32u
+/* bytes of requests that a client may always have in flight, so that light ones are never held */
+#define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
+/* A client's writes in flight should complete within this fraction of their timeout. They then
+ * survive a fourfold slowdown. */
+#define VXC_CLIENT_WINDOWS_PER_TIMEOUT 4u
 /* ms that nobody drives a client with a session until the library keeps it alive: longer than a
  * program needs between two calls, which then cost no change of threads, and much shorter than the
  * grace above */
@@ -349,7 +366,11 @@
 #define VXC_CONN_SEND_BYTES (256u * VXC_KIB)
 #define VXC_CONN_READ_SIZE  (256u * VXC_KIB) /* bytes asked of the socket per read */
 #define VXC_CONN_HELLO_MS   10000u           /* to the first whole frame; a slowloris is cut */
-#define VXC_CONN_FRAME_MS   30000u           /* to complete a frame once begun */
+#define VXC_CONN_FRAME_MS   30000u           /* to transfer a frame, or each slice of it */
+/* bytes of output between which a renewal can be sent; a batch of VXC_CONN_SEND_BYTES fits */
+#define VXC_CONN_SLICE_BYTES (320u * VXC_KIB)
+/* unsent bytes in the kernel ahead of a renewal; enough to supply a fast link between two turns */
+#define VXC_CONN_UNSENT_BYTES_MAX (256u * VXC_KIB)
 /* request bytes waiting on all connections */
 #define VXC_NODE_INFLIGHT_BYTES_MAX (256ull * VXC_MIB)
 /* of reads whose client must first take earlier replies */
@@ -384,6 +405,11 @@
 #define VXC_BACKLOG_STALL_MS 2000u
 /* ms that it may throttle them while reading; longer is a sustained overload, not a burst */
 #define VXC_BACKLOG_PATIENCE_MS 30000u
+/* A watcher gets a resync if its call has waited for the first time (ms), which leaves half of the
+ * default call timeout for a retry, behind events that need more than the second: twice that
+ * timeout. */
+#define VXC_BACKLOG_CALL_WAIT_MS 1500u
+#define VXC_BACKLOG_DRAIN_MS_MAX 10000u
 /* bytes of replies queued behind a connection's events from which its requests are not read */
 #define VXC_BACKLOG_REPLY_BYTES (1u * VXC_MIB)
 /* addresses whose lists one connection coalesces at a time; about 150 bytes each */

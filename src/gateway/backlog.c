@@ -5,6 +5,8 @@
  * A watcher may throttle producers only for a limited time, and the backlog has a hard limit. A
  * watcher that is disconnected resumes its session, and gets a replay or a resync.
  */
+#include "base/order.h"
+#include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
 enum { LOOK_MS = 100 };
@@ -79,8 +81,10 @@ static const char *judge(struct vxc_caller *caller, bool slowest, uint64_t now_m
     if (!o->awaits_room) {
         return NULL; /* it waits for this node, not for its reader */
     }
-    if (o->taken_bytes != vxc_conn_taken_bytes(caller->conn)) {
-        o->taken_bytes = vxc_conn_taken_bytes(caller->conn);
+    const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
+
+    if (o->taken_bytes != acknowledged) {
+        o->taken_bytes = acknowledged;
         o->taken_ms = now_ms;
     }
     o->slowest_ms += slowest ? now_ms - g->backlog.looked_ms : 0;
@@ -107,6 +111,45 @@ static void judge_all(struct vxc_gateway *g, uint64_t now_ms)
         }
     }
     g->backlog.looked_ms = now_ms;
+}
+
+/* A response cannot overtake events, because caches rely on that order. So a watcher that is far
+ * behind can have its events or its responses, and a resync is the smaller loss. */
+void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    struct vxc_outbound *o = &caller->outbound;
+
+    if (o->replies.size == 0 || caller->lease == NULL) {
+        o->has_new_call = o->has_new_call && caller->head != NULL;
+        o->call.since_ms = 0;
+        return;
+    }
+    const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
+    const uint64_t rate =
+        (acknowledged - o->call.acknowledged_bytes) * 1000 / (now_ms - o->call.sampled_ms);
+
+    o->call.acknowledged_bytes = acknowledged;
+    o->call.sampled_ms = now_ms;
+    if (o->call.since_ms == 0 || vxc_subscriber_oldest(o->subscriber) > o->call.sequence) {
+        o->call.since_ms = o->has_new_call ? now_ms : 0;
+        o->call.sequence = vxc_load_u64(o->replies.data + o->last_group);
+        o->call.rate_max = 0;
+        o->has_new_call = false;
+        return;
+    }
+    if (rate == 0 || !o->awaits_room) { /* a pause of either process is not a slow link */
+        o->call.since_ms = now_ms;
+        return;
+    }
+    o->call.rate_max = vxc_max_u64(o->call.rate_max, rate);
+    if (now_ms - o->call.since_ms >= VXC_BACKLOG_CALL_WAIT_MS &&
+        backlog_bytes(g) * 1000 / o->call.rate_max > VXC_BACKLOG_DRAIN_MS_MAX &&
+        !VXC_PLANTED(calls_wait_for_backlog)) {
+        caller->lease->skips_replay = true;
+        vxc_delivery_cut(caller, VXC_ELIMIT,
+                         "slow watcher: its calls would time out behind its unread events");
+    }
 }
 
 uint64_t vxc_backlog_turn(struct vxc_gateway *g)

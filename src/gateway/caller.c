@@ -677,6 +677,7 @@ void vxc_caller_close(struct vxc_caller *caller)
     stop_awaiting(caller);
     vxc_delivery_free(caller);
     vxc_backlog_forget(caller);
+    vxc_renewal_untrack(caller);
     vxc_topology_unsubscribe(caller);
     caller->conn = NULL;
     caller->head = caller->tail = NULL;

@@ -423,6 +423,10 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (rv == 0 && schema->right == 0) { /* not a request */
         rv = VXC_EKIND;
     }
+    if (caller->outbound.awaits_room && rv == 0 &&
+        !vxc_message_has(kind, VXC_TRAIT_LOCAL | VXC_TRAIT_BLOCKS)) {
+        caller->outbound.has_new_call = true;
+    }
     if (rv != 0) {
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (caller->epoch != g->epoch && caller->epoch != 0 && kind != VXC_KIND_HELLO) {

@@ -19,7 +19,7 @@
  * connections of sessions as soon as their replies are sent. The sessions live on and are resumed
  * at the next primary, which gives each of them its whole timeout again.
  *
- * Leases: a session lives as long as frames come on its connection; lease.c proposes its expiry.
+ * Leases: a session lives as long as there is contact with its client; lease.c proposes its expiry.
  *
  *   caller.c      the FIFO of a connection      session.c     hello and sessions
  *   gateway.c     dispatch and hooks            lease.c       leases
@@ -31,7 +31,7 @@
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
  *   backlog.c     watchers that fall behind     revocation.c  changes of users
  *   limit.c       tenant limits                 site.c        switchover and failover
- *   topology.c    member list events
+ *   topology.c    member list events            renewal.c     contact and unrequested renewals
  *
  * Loop thread only.
  */

@@ -25,10 +25,11 @@ enum {
     VXC_FEATURE_DELTAS = 1,
     VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
     VXC_FEATURE_MEMBERS = 4,      /* changes of the member list are sent as events */
-    VXC_FEATURE_PARKING = 8, /* the client keeps an abandoned connection open until it resumes */
-    VXC_FEATURE_PROBE = 16,  /* this anonymous hello only checks the cluster id */
-    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
-                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_PARKING = 8,   /* the client keeps an abandoned connection open until it resumes */
+    VXC_FEATURE_PROBE = 16,    /* this anonymous hello only checks the cluster id */
+    VXC_FEATURE_RENEWALS = 64, /* the client accepts unrequested renewals and fragments */
+    VXC_FEATURES = VXC_FEATURE_RENEWALS | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
+                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -49,13 +50,15 @@ struct vxc_lease {
     uint64_t namespace_id;
     uint64_t added_ms;   /* loop clock: when this primary first saw the session */
     uint64_t heard_ms;   /* loop clock; restarted by a new primary */
+    uint64_t contact_ms; /* loop clock: the last contact other than a frame (renewal.c) */
     uint64_t closed_ms;  /* its client has closed the connection; 0 = it has not */
     uint64_t stalled_ms; /* when its client last had a reason to reconnect; 0 = never */
     uint64_t serial_min; /* connections with a lower serial number are superseded */
     uint32_t timeout_ms;
     uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
     bool legacy;
-    bool expiring; /* the expiry is proposed */
+    bool skips_replay; /* the next resume gets a resync (backlog.c) */
+    bool expiring;     /* the expiry is proposed */
     /* The last check of what it owns, which a client could otherwise repeat at will. */
     struct {
         char *user; /* owned; NULL = there is no valid result */
@@ -125,6 +128,25 @@ struct vxc_outbound {
     uint64_t taken_bytes;              /* by the socket, when last seen to change … */
     uint64_t taken_ms;                 /* … and when that was */
     uint64_t slowest_ms;               /* for which it has throttled producers since it caught up */
+    bool has_new_call;                 /* a call has arrived since the last sample */
+    /* A call whose response waits behind events. */
+    struct {
+        uint64_t since_ms; /* 0 = there is none */
+        uint64_t sequence; /* of the last event before it */
+        uint64_t sampled_ms, acknowledged_bytes;
+        uint64_t rate_max; /* bytes per second that the client has read meanwhile */
+    } call;
+};
+
+/* The last sample of a connection (renewal.c). */
+struct vxc_contact {
+    bool is_tracked;
+    bool is_prepared; /* `renewal` waits for its round */
+    uint64_t sampled_ms;
+    uint64_t received_bytes;
+    uint64_t received_ms; /* by which those had arrived */
+    uint64_t acknowledged_bytes;
+    struct vxc_msg_event_renewal renewal;
 };
 
 /* What the reply to a node_join is built from. */
@@ -189,7 +211,6 @@ struct vxc_caller {
     uint64_t produced_bytes; /* of events that it caused while the backlog was over its budget */
     LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
-    uint64_t taken_bytes;                /* when its lease was last over and it was not read */
     bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
     bool greeted;             /* its first frame has come */
@@ -210,6 +231,8 @@ struct vxc_caller {
     bool is_detached;         /* it no longer gets the events of its session … */
     uint64_t detached_index;  /* … after this index */
     uint64_t withheld_index;  /* it is not permitted its session's events up to this index */
+    LIST_ENTRY(vxc_caller) of_renewals; /* valid while contact.is_tracked */
+    struct vxc_contact contact;
 };
 
 struct vxc_gateway {
@@ -278,6 +301,11 @@ struct vxc_gateway {
         uint32_t checksum; /* of the members, as last sent */
         uint64_t due_ms;   /* of the next check */
     } topology;
+    struct {
+        LIST_HEAD(, vxc_caller) callers;
+        uint64_t due_ms; /* of the next sample */
+        uint64_t round;  /* that the prepared renewals await; 0 = there are none */
+    } renewals;
     uint64_t upgrade_due_ms; /* the state format is not proposed again before then */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
@@ -562,6 +590,8 @@ bool vxc_delivery_is_full(const struct vxc_caller *caller);
 /* Charges the events of the command just applied to its sender. */
 void vxc_backlog_charge(struct vxc_caller *caller);
 void vxc_backlog_forget(struct vxc_caller *caller);
+/* Disconnects a watcher whose calls would time out behind its events. Called periodically. */
+void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms);
 /* Reads from all producers again. */
 void vxc_backlog_release(struct vxc_gateway *gateway);
 /* Throttles or disconnects as the backlog requires. Returns ms until it wants to be called again.
@@ -656,8 +686,20 @@ struct vxc_slice vxc_membership_address(const struct vxc_gateway *gateway, uint6
 int vxc_sync_route(struct vxc_gateway *gateway, const struct vxc_msg_state_sync *sync,
                    struct vxc_command *command, const char **text);
 
+/* ---- renewal.c ---- */
+
+/* The caller's features or lease have changed. */
+void vxc_renewal_track(struct vxc_caller *caller);
+void vxc_renewal_untrack(struct vxc_caller *caller);
+/* Samples the connections if that is due. Returns ms until it wants to be called again. */
+uint64_t vxc_renewals_turn(struct vxc_gateway *gateway, uint64_t now_ms);
+/* Sends the prepared renewals if their round has been confirmed. */
+void vxc_renewals_on_round(struct vxc_gateway *gateway);
+
 /* ---- lease.c ---- */
 
+/* The time from which the session's timeout counts. */
+uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease);
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *gateway, uint64_t session);
 struct vxc_lease *vxc_lease_add(struct vxc_gateway *gateway, const struct vxc_session_view *view);
 void vxc_lease_forget_review(struct vxc_lease *lease);

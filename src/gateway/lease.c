@@ -3,8 +3,7 @@
  * The primary judges by its own monotonic clock: a session that was silent for its timeout is
  * proposed for expiry. All leases begin anew when a primary takes over, a gap of the loop over a
  * second (a stopped process, a long stall) is added to every lease, sockets are read before
- * anything is judged, and who is not read at present (flow control) is not judged, as long as it
- * takes something of what it is sent: expiry may be late, never early. Sessions of legacy nodes are
+ * anything is judged, and a client that is only delayed counts as in contact (renewal.c): expiry may be late, never early. Sessions of legacy nodes are
  * opened with PING_INTERVAL on top, for they ping at their own pace.
  *
  * A client may say that its session is to end soon after it has closed the connection, as the
@@ -75,6 +74,7 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     lease->closed_ms = 0;
     lease->serial_min = caller->serial;
     caller->is_detached = false;
+    vxc_renewal_track(caller);
     if (!lease->legacy) {
         vxc_delivery_start(caller, lease->session);
     }
@@ -226,33 +226,15 @@ void vxc_leases_free(struct vxc_gateway *g)
     }
 }
 
-/* It is not read because it does not read what it is sent, and it has taken nothing of that since
- * this was last asked, a whole timeout ago: the process is stopped, or its machine is gone. */
-static bool takes_nothing(struct vxc_caller *c)
+uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease)
 {
-    uint64_t before = c->taken_bytes;
-
-    c->taken_bytes = vxc_conn_taken_bytes(c->conn);
-    return (vxc_conn_is_choked(c->conn) || c->outbound.awaits_room) && c->taken_bytes == before;
-}
-
-/* A connection of the session is not read from at present, so its silence says nothing. */
-static bool is_held_back(const struct vxc_lease *lease)
-{
-    bool held_back = false;
-
-    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
-        if (!vxc_conn_is_read(c->conn) && !takes_nothing(c)) {
-            held_back = true;
-        }
-    }
-    return held_back;
+    return vxc_max_u64(lease->heard_ms, lease->contact_ms);
 }
 
 /* When it has been silent, or closed, for too long. */
 static uint64_t lease_end_ms(const struct vxc_lease *lease)
 {
-    uint64_t silent_ms = lease->heard_ms + lease->timeout_ms;
+    uint64_t silent_ms = vxc_lease_contact_ms(lease) + lease->timeout_ms;
     uint64_t closed_ms = lease->closed_ms + lease->close_grace_ms;
 
     if (lease->stalled_ms != 0) {
@@ -313,9 +295,7 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
             continue;
         }
         note_stall(lease, now_ms);
-        if (now_ms > end_ms && is_held_back(lease)) {
-            lease->heard_ms = now_ms;
-        } else if (now_ms > end_ms) {
+        if (now_ms > end_ms) {
             propose_expiry(g, lease);
         } else if (end_ms - now_ms < next_ms) {
             next_ms = end_ms - now_ms;
@@ -328,7 +308,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
 {
     uint64_t now_ms = vxc_gateway_now_ms(g);
     const uint64_t gap_ms = loop_gap_ms(g, now_ms);
-    uint64_t change_ms;
+    uint64_t wait_ms;
 
     if (gap_ms != 0) {
         struct vxc_lease *lease;
@@ -339,6 +319,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
             note_stall(lease, now_ms);
             lease->added_ms += gap_ms;
             lease->heard_ms += gap_ms; /* nobody could be heard meanwhile */
+            lease->contact_ms += gap_ms;
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }
         vxc_logger_event(g->options.logger, VXC_LOGGED_LOOP_GAP,
@@ -355,11 +336,12 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
         return LOOK_MS_MAX;
     }
     vxc_gateway_upgrade(g);
+    wait_ms = vxc_renewals_turn(g, now_ms);
     if (now_ms >= g->leases_due_ms) {
         g->leases_due_ms = now_ms + judge(g, now_ms);
     }
-    change_ms = vxc_membership_turn(g, now_ms);
-    return change_ms < g->leases_due_ms - now_ms ? change_ms : g->leases_due_ms - now_ms;
+    wait_ms = vxc_min_u64(wait_ms, vxc_membership_turn(g, now_ms));
+    return vxc_min_u64(wait_ms, g->leases_due_ms - now_ms);
 }
 
 void vxc_gateway_judge(struct vxc_gateway *g)

@@ -417,9 +417,10 @@ void vxc_session_resumed(struct vxc_pending *r)
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
     take_over(lease, caller);
     lease->close_grace_ms = r->close_grace_ms;
-    resync = resync && (!may_replay(caller, lease, last_index) ||
+    resync = resync && (lease->skips_replay || !may_replay(caller, lease, last_index) ||
                         vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
     if (resync) {
+        lease->skips_replay = false;
         struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RESYNC);
         m.event_resync.index = vxc_fsm_applied_index(g->options.fsm);
         vxc_reply_message(caller, 0, VXC_FRAME_EVENT, &m);
@@ -443,6 +444,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
     } else if (m->kind == VXC_KIND_HELLO) {
         if (r->caller->lease == NULL) { /* the form of a session's events does not change */
             r->caller->features = m->hello.features & VXC_FEATURES;
+            vxc_renewal_track(r->caller);
         }
         r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
         vxc_identity_hello(r->caller, m->hello.token);

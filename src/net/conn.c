@@ -61,6 +61,7 @@ void vxc_conn_count_held(struct vxc_conn *conn)
         held += conn->pending.size > conn->pending_at ? conn->pending.capacity : 0;
         held += conn->out.size > 0 ? conn->out.capacity : 0;
         held += conn->writing ? conn->sending.capacity : 0;
+        held += conn->slices.frames.capacity;
     }
 
     l->held_bytes = l->held_bytes - conn->held_bytes + held;
@@ -88,6 +89,8 @@ void vxc_conn_free(struct vxc_conn *conn)
     vxc_buffer_free(&conn->pending);
     vxc_buffer_free(&conn->out);
     vxc_buffer_free(&conn->sending);
+    vxc_buffer_free(&conn->slices.head);
+    vxc_buffer_free(&conn->slices.frames);
     vxc_tls_stream_free(conn->tls);
     vxc_check(l->count > 0);
     l->count--;
@@ -349,6 +352,21 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
     return rv;
 }
 
+/* Each slice restarts the timeout of its direction, so a large frame can cross a slow link. */
+static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
+{
+    const uint64_t in = vxc_conn_received_bytes(conn), out = vxc_conn_taken_bytes(conn);
+
+    if (in >= conn->swept_in + VXC_CONN_SLICE_BYTES && conn->greeted) {
+        conn->swept_in = in;
+        conn->waiting_since_ms = conn->waiting_since_ms != 0 ? now_ms : 0;
+    }
+    if (out >= conn->swept_out + VXC_CONN_SLICE_BYTES) {
+        conn->swept_out = out;
+        conn->writing_since_ms = now_ms;
+    }
+}
+
 void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
 {
     if (conn->out.size == 0) {
@@ -363,6 +381,7 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
         }
         return;
     }
+    note_progress(conn, now_ms);
     if (conn->writing && !conn->hooks->allows_slow_link &&
         now_ms - conn->writing_since_ms > VXC_CONN_FRAME_MS) {
         conn->listener->silent_total++;

@@ -96,6 +96,15 @@ const char *vxc_conn_source(const struct vxc_conn *conn);  /* the same */
  * when the connection is being closed and nothing more will leave. */
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn);
 void vxc_conn_touch(struct vxc_conn *conn);
+/* From now on, large frames are sent in fragments. */
+void vxc_conn_allow_fragments(struct vxc_conn *conn);
+/* Like vxc_conn_out(), for one frame that overtakes queued output if fragments are allowed. It
+ * replaces an earlier such frame that is still waiting. */
+struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn);
+/* Output waits for space in the socket. */
+bool vxc_conn_is_writing(const struct vxc_conn *conn);
+/* Bytes of frames that have been read so far, including those that were not handed out yet. */
+uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn);
 uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn);
 /* Bytes that the other side's system has taken so far. While some are outbound and this number
  * stands still, the other side reads nothing. */

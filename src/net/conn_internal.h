@@ -41,6 +41,15 @@ enum vxc_conn_channel {
     CHANNEL_SHAKING /* a handshake of TLS */
 };
 
+/* Output that precedes `out` and is written in slices (conn_slices.c). */
+struct vxc_conn_slices {
+    bool enabled;
+    struct vxc_buffer head;   /* precedes the next slice: an urgent frame, a fragment's header */
+    struct vxc_buffer frames; /* a write in flight may point into it */
+    size_t taken;             /* bytes of `frames` */
+    size_t frame_left;        /* bytes of the frame that is being fragmented */
+};
+
 struct vxc_conn {
     uv_tcp_t tcp;
     uv_write_t write;
@@ -68,15 +77,18 @@ struct vxc_conn {
     int close_code;
     char close_reason[160];
 
-    struct vxc_buffer pending;  /* read but not yet handed out */
-    size_t pending_at;          /* first byte of pending that counts */
-    uint32_t need;              /* size of the frame that pending begins, when known */
-    struct vxc_buffer out;      /* gathered in this turn */
-    struct vxc_buffer sending;  /* being written */
-    struct vxc_tls_stream *tls; /* when it is sealed */
-    struct vxc_shake *shake;    /* until then */
-    uint64_t held_bytes;        /* of the three, as counted by the listener */
-    uint64_t written_bytes;     /* since it began, `sending` included */
+    struct vxc_buffer pending;    /* read but not yet handed out */
+    size_t pending_at;            /* first byte of pending that counts */
+    uint32_t need;                /* size of the frame that pending begins, when known */
+    struct vxc_buffer out;        /* gathered in this turn */
+    struct vxc_buffer sending;    /* being written */
+    struct vxc_tls_stream *tls;   /* when it is sealed */
+    struct vxc_shake *shake;      /* until then */
+    uint64_t held_bytes;          /* of the three, as counted by the listener */
+    uint64_t written_bytes;       /* since it began, `sending` included */
+    uint64_t handled_bytes;       /* of the frames that were handed out */
+    uint64_t swept_in, swept_out; /* bytes transferred, when the sweep last saw progress */
+    struct vxc_conn_slices slices;
 
     struct vxc_conn *next, *previous; /* of the listener */
     TAILQ_ENTRY(vxc_conn) of_guests;  /* valid while it is a guest and not closing */
@@ -176,6 +188,11 @@ uint64_t vxc_conn_stuck_since_ms(const struct vxc_conn *conn);
 
 /* ---- conn_write.c ---- */
 void vxc_conn_flush(struct vxc_conn *conn);
+
+/* ---- conn_slices.c ---- */
+/* The next bytes for the socket: *head, which the caller empties, and then *body, which is valid
+ * until the next call. Both are empty if there are none. */
+int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_slice *body);
 
 /* ---- conn_read.c ---- */
 /* Room for the next frames, as they are: behind what is kept, or in `pending`. Empty without

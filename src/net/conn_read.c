@@ -18,6 +18,12 @@ bool vxc_conn_is_receiving(const struct vxc_conn *conn)
     return conn->life == CONN_OPEN && conn->pending.size > conn->pending_at;
 }
 
+uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn)
+{
+    return conn->handled_bytes +
+           (vxc_conn_is_receiving(conn) ? conn->pending.size - conn->pending_at : 0);
+}
+
 static bool stopped(const struct vxc_conn *conn)
 {
     return conn->life != CONN_OPEN || conn->paused || conn->outflow == OUTFLOW_CHOKED ||
@@ -88,6 +94,7 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
         conn->hooks->on_frame(conn->hooks->data, conn, &frame);
         used += conn->is_put_back ? 0 : frame.size;
     }
+    conn->handled_bytes += used;
     return used;
 }
 

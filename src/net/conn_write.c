@@ -1,6 +1,7 @@
 /* What a connection sends: gathered in a turn, written at its end. */
 #include "base/check.h"
 #include "base/error.h"
+#include "base/order.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 
@@ -31,10 +32,19 @@ bool vxc_conn_is_choked(const struct vxc_conn *conn)
     return conn->outflow == OUTFLOW_CHOKED;
 }
 
+bool vxc_conn_is_writing(const struct vxc_conn *conn)
+{
+    return conn->writing;
+}
+
+static size_t unwritten_bytes(const struct vxc_conn *conn)
+{
+    return conn->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp) : 0;
+}
+
 uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
 {
-    return conn->out.size +
-           (conn->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp) : 0);
+    return conn->out.size + conn->slices.frames.size - conn->slices.taken + unwritten_bytes(conn);
 }
 
 static bool others_hold_much(const struct vxc_conn *conn)
@@ -60,7 +70,7 @@ void vxc_conn_await_room(struct vxc_conn *conn)
 
 uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
 {
-    return conn->written_bytes + conn->out.size - vxc_conn_outbound_bytes(conn);
+    return conn->written_bytes - unwritten_bytes(conn);
 }
 
 uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
@@ -193,7 +203,7 @@ static void give_to_peer(struct vxc_conn *conn)
     conn->written_bytes += conn->sending.size;
     while (conn->life != CONN_CLOSING && at < conn->sending.size) {
         const uint8_t *frame = conn->sending.data + at;
-        size_t size = vxc_load_u32(frame + 4);
+        size_t size = vxc_frame_size(frame);
 
         vxc_check(size >= VXC_FRAME_HEADER_SIZE && size <= conn->sending.size - at);
         at += size;
@@ -203,13 +213,79 @@ static void give_to_peer(struct vxc_conn *conn)
     after_flush(conn);
 }
 
+static uv_buf_t buf_after(struct vxc_slice bytes, size_t offset)
+{
+    union { /* libuv only reads it */
+        const uint8_t *in;
+        char *out;
+    } start = {.in = offset > 0 ? bytes.data + offset : bytes.data};
+
+    return uv_buf_init(start.out, (unsigned)(bytes.size - offset));
+}
+
+/* Empties `head`. False: the write has failed, or is in flight and still needs `body`. */
+static bool write_socket(struct vxc_conn *conn, struct vxc_buffer *head, struct vxc_slice body)
+{
+    uv_buf_t bufs[] = {buf_after(vxc_buffer_slice(head), 0), buf_after(body, 0)};
+    const unsigned count = body.size > 0 ? 2 : 1;
+    int rc = uv_try_write((uv_stream_t *)&conn->tcp, bufs, count);
+    const size_t sent = rc < 0 ? 0 : (size_t)rc;
+    const size_t head_sent = (size_t)vxc_min_u64(sent, head->size);
+
+    if (rc < 0 && rc != UV_EAGAIN) {
+        vxc_conn_fail(conn, rc);
+        return false;
+    }
+    conn->written_bytes += head->size + body.size;
+    if (sent == head->size + body.size) {
+        vxc_buffer_clear(head);
+        return true;
+    }
+    swap_sending(conn, head);
+    bufs[0] = buf_after(vxc_buffer_slice(&conn->sending), head_sent);
+    bufs[1] = buf_after(body, sent - head_sent);
+    conn->writing = true;
+    conn->writing_since_ms = vxc_loop_now_ms(conn->listener->loop);
+    conn->write.data = conn;
+    rc = uv_write(&conn->write, (uv_stream_t *)&conn->tcp, bufs, count, on_written);
+    if (rc != 0) {
+        conn->writing = false;
+        vxc_buffer_clear(&conn->sending);
+        vxc_conn_fail(conn, rc);
+    }
+    return false;
+}
+
+static void write_slices(struct vxc_conn *conn)
+{
+    struct vxc_buffer *head;
+    struct vxc_slice body;
+
+    do {
+        const int rv = vxc_slices_next(conn, &head, &body);
+
+        if (rv != 0) {
+            vxc_conn_abort(conn, rv, "cannot encode or encrypt the output");
+            return;
+        }
+        if (head->size + body.size == 0) {
+            after_flush(conn);
+            return;
+        }
+    } while (write_socket(conn, head, body));
+}
+
 void vxc_conn_flush(struct vxc_conn *conn)
 {
+    const struct vxc_conn_slices *slices = &conn->slices;
     struct vxc_buffer *out = &conn->out; /* as it goes to the socket */
-    uv_buf_t buf;
-    int sent;
 
     if (conn->life == CONN_CLOSING || conn->writing) {
+        return;
+    }
+    if (slices->enabled &&
+        (out->size > VXC_CONN_SLICE_BYTES || slices->frames.size + slices->head.size > 0)) {
+        write_slices(conn);
         return;
     }
     if (conn->out.size == 0) {
@@ -223,30 +299,8 @@ void vxc_conn_flush(struct vxc_conn *conn)
     if (conn->channel != CHANNEL_CLEAR && (out = vxc_secure_seal(conn)) == NULL) {
         return;
     }
-    buf = uv_buf_init((char *)out->data, (unsigned)out->size);
-    sent = uv_try_write((uv_stream_t *)&conn->tcp, &buf, 1);
-    if (sent < 0 && sent != UV_EAGAIN) {
-        vxc_conn_fail(conn, sent);
-        return;
-    }
-    conn->written_bytes += out->size;
-    if (sent == (int)out->size) {
-        vxc_buffer_clear(out);
+    if (write_socket(conn, out, vxc_slice(NULL, 0))) {
         after_flush(conn);
-        return;
-    }
-    sent = sent < 0 ? 0 : sent;
-    swap_sending(conn, out);
-    buf = uv_buf_init((char *)conn->sending.data + sent,
-                      (unsigned)(conn->sending.size - (size_t)sent));
-    conn->writing = true;
-    conn->writing_since_ms = vxc_loop_now_ms(conn->listener->loop);
-    conn->write.data = conn;
-    sent = uv_write(&conn->write, (uv_stream_t *)&conn->tcp, &buf, 1, on_written);
-    if (sent != 0) {
-        conn->writing = false;
-        vxc_buffer_clear(&conn->sending);
-        vxc_conn_fail(conn, sent);
     }
 }
 

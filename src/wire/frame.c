@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
+#include "wire/message.h"
 
 /* Offsets within the header. */
 enum {
@@ -23,7 +24,9 @@ static_assert(VXC_FRAME_SIZE_MAX <= UINT32_MAX, "a frame's size fits its field")
 
 static uint32_t checksum_of(const uint8_t *frame, uint32_t size)
 {
-    return vxc_crc32(0, frame + AT_SIZE, size - AT_SIZE);
+    const bool is_fragment = vxc_load_u16(frame + AT_KIND) == VXC_KIND_FRAGMENT;
+
+    return vxc_crc32(0, frame + AT_SIZE, (is_fragment ? VXC_FRAME_HEADER_SIZE : size) - AT_SIZE);
 }
 
 /* Header and sequence head of a frame of `size` bytes, of which `bytes` holds at least these. */
@@ -228,4 +231,20 @@ void vxc_frame_seal(uint8_t *frame, uint32_t request_id)
 {
     vxc_store_u32(frame + AT_REQUEST_ID, request_id);
     vxc_store_u32(frame + AT_CHECKSUM, checksum_of(frame, vxc_load_u32(frame + AT_SIZE)));
+}
+
+uint32_t vxc_frame_size(const uint8_t *frame)
+{
+    return vxc_load_u32(frame + AT_SIZE);
+}
+
+int vxc_frame_put_fragment_header(struct vxc_buffer *out, size_t payload_size, bool has_more)
+{
+    uint8_t header[VXC_FRAME_HEADER_SIZE] = {[AT_VERSION] = VXC_PROTOCOL_VERSION};
+
+    header[AT_FLAGS] = has_more ? VXC_FRAME_EVENT | VXC_FRAME_MORE : VXC_FRAME_EVENT;
+    vxc_store_u32(header + AT_SIZE, (uint32_t)(sizeof header + payload_size));
+    vxc_store_u16(header + AT_KIND, VXC_KIND_FRAGMENT);
+    vxc_store_u32(header + AT_CHECKSUM, checksum_of(header, sizeof header));
+    return vxc_buffer_append(out, header, sizeof header);
 }

@@ -28,7 +28,7 @@ enum vxc_frame_flags {
     VXC_FRAME_EVENT = 16,     /* pushed; request_id 0 */
     VXC_FRAME_SEQUENCED = 32, /* payload begins with sequence and floor */
     VXC_FRAME_STALE = 64,     /* a read may be answered by a backup */
-    VXC_FRAME_MORE = 128,     /* a second answer to this request id will follow (queued lock) */
+    VXC_FRAME_MORE = 128,     /* a second answer (queued lock) or another fragment will follow */
 };
 
 struct vxc_frame {
@@ -81,6 +81,12 @@ void vxc_frame_cancel(struct vxc_buffer *out, size_t offset);
  * them. */
 int vxc_frame_finish_around(struct vxc_buffer *out, size_t offset, struct vxc_slice hole,
                             size_t hole_at);
+
+/* The size in the header of a valid frame. */
+uint32_t vxc_frame_size(const uint8_t *frame);
+/* Appends the header of a fragment; the sender adds `payload_size` bytes of a larger frame. The
+ * checksum covers only the header, because that frame has its own. VXC_ENOMEM. */
+int vxc_frame_put_fragment_header(struct vxc_buffer *out, size_t payload_size, bool has_more);
 
 /* For whoever copies a finished frame many times over: gives the copy at `frame` its request id
  * and, its payload being changed already, the checksum. */

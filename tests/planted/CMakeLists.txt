@@ -16,7 +16,7 @@ add_library(planted_node OBJECT) # separate, because the simulator replaces the 
 file(GLOB_RECURSE sources ${PROJECT_SOURCE_DIR}/src/*.c ${PROJECT_SOURCE_DIR}/storage/*.c)
 foreach(source IN LISTS sources)
     file(STRINGS ${source} planted REGEX "VXC_PLANTED[(]" LIMIT_COUNT 1)
-    if(planted AND source MATCHES "/src/node/")
+    if(planted AND source MATCHES "/src/(node|net)/")
         target_sources(planted_node PRIVATE ${source})
     elseif(planted)
         target_sources(planted_code PRIVATE ${source})

@@ -37,9 +37,10 @@ struct vxc_conn {
     int cut_code;
     char reason[64];
     struct vxc_buffer in, out;
-    size_t taken;        /* of `in` */
-    size_t frame_at;     /* in `in`, of the frame that was handed out last */
-    uint64_t to_node_ns; /* nothing that is sent later arrives earlier */
+    size_t taken;           /* of `in` */
+    uint64_t cleared_bytes; /* that have left `in` */
+    size_t frame_at;        /* in `in`, of the frame that was handed out last */
+    uint64_t to_node_ns;    /* nothing that is sent later arrives earlier */
     uint64_t to_client_ns;
     unsigned idle_s; /* since a packet reached the node */
 };
@@ -348,6 +349,7 @@ static void deliver(struct vxc_conn *conn)
         conn->hooks.on_frame(conn->hooks.data, conn, &frame);
     }
     if (conn->taken == conn->in.size) {
+        conn->cleared_bytes += conn->taken;
         conn->taken = 0;
         vxc_buffer_clear(&conn->in);
     }
@@ -498,6 +500,27 @@ const char *vxc_conn_address(const struct vxc_conn *conn)
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
 {
     return conn->closed || conn->cut ? NULL : &conn->out;
+}
+
+void vxc_conn_allow_fragments(struct vxc_conn *conn)
+{
+    (void)conn;
+}
+
+struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn)
+{
+    return vxc_conn_out(conn);
+}
+
+bool vxc_conn_is_writing(const struct vxc_conn *conn)
+{
+    (void)conn;
+    return false;
+}
+
+uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn)
+{
+    return conn->cleared_bytes + conn->taken;
 }
 
 void vxc_conn_touch(struct vxc_conn *conn)

@@ -279,6 +279,8 @@ static const struct vector all_vectors[] = {
     EVENT("event_registrations", EVENT_REGISTRATIONS, event_registrations, .index = 43, .watch = 34, .address = S("news"), .registrations = LIST(1, "\2\0\0\0n1\16\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0{}")),
     EVENT("event_lock", EVENT_LOCK, event_lock, .index = 44, .acquire_sequence = 16, .type = 40, .lock = S("l"), .token = 1764000000000001),
     EVENT("event_session", EVENT_SESSION, event_session, .index = 45, .session = 16, .type = 50),
+    EVENT("event_renewal", EVENT_RENEWAL, event_renewal, .session = 16, .received_bytes = 4096, .received_ms = 1000, .contact_ms = 1500, .paused = true),
+    FRAME("fragment", VXC_FRAME_EVENT, FRAGMENT, fragment),
     EVENT("event_resync", EVENT_RESYNC, event_resync, .index = 46),
     EVENT("event_members_delta", EVENT_MEMBERS_DELTA, event_members_delta, .index = 47, .ordinal = 3, .watch = 33, .type = 20, .epoch = 5, .node_id = S("n2"), .info = S("{}")),
     EVENT("event_registrations_delta", EVENT_REGISTRATIONS_DELTA, event_registrations_delta, .index = 48, .watch = 34, .address = S("news"), .removed = LIST(1, "\2\0\0\0n2\14\0\0\0\7\0\0\0\0\0\0\0\0\0\0\0"), .added = LIST(1, "\2\0\0\0n1\16\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0{}")),

@@ -10,6 +10,9 @@ vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/u
 vxc_test(gateway delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
+vxc_test(gateway renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
+    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room -Wl,--wrap=vxc_conn_acknowledged_bytes)
 foreach(name right revocation)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)

@@ -190,6 +190,7 @@ public enum Kind {
     WATCH_ADD(220, WRITE, "number_reply", "kind:U8 name:BYTES key:OPT_BYTES"),
     WATCH_REMOVE(221, WRITE, "truth_reply", "watch:U64"),
     WATCH_CHANGES(222, WRITE, "number_reply", "map:BYTES key:OPT_BYTES want_old:BOOL"),
+    FRAGMENT(229, EVENT, null, ""),
     EVENT_DATA(230, EVENT, null,
             "index:U64 ordinal:U32 watch:U64 kind:U8 type:U8 name:BYTES key:OPT_BYTES value:OPT_BYTES number:I64 "
             + "token:U64"),
@@ -205,6 +206,7 @@ public enum Kind {
     EVENT_CHANGE(238, EVENT, null,
             "index:U64 ordinal:U32 watch:U64 type:U8 name:BYTES key:OPT_BYTES value:OPT_BYTES existed:BOOL "
             + "old_value:OPT_BYTES"),
+    EVENT_RENEWAL(239, EVENT, null, "session:U64 received_bytes:U64 received_ms:U64 contact_ms:U64 paused:BOOL"),
     TRANSACTION(240, WRITE, "transaction_reply", "compares:MESSAGES then_operations:MESSAGES else_operations:MESSAGES"),
     TRANSACTION_REPLY(241, REPLY, null, "index:U64 succeeded:BOOL replies:MESSAGES"),
     COMPARE(242, RECORD, null, "target:U16 operator:U8 name:BYTES key:BYTES expected:BYTES number:I64"),
