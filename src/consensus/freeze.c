@@ -228,6 +228,14 @@ static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table
            changed + 2 * stats->dirty_bytes >= freeze->disk_commit_bytes;
 }
 
+bool vxc_freeze_deletes_fill_commit(const struct vxc_freeze *freeze, uint64_t rows)
+{
+    enum { DELETED_ROW_BYTES = 128 }; /* in the table, with a typical key */
+
+    return fills_commit(freeze, &(struct vxc_table_stats){.dirty_rows = rows,
+                                                          .dirty_bytes = rows * DELETED_ROW_BYTES});
+}
+
 static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
     if (fills_commit(freeze, stats)) {

@@ -132,6 +132,8 @@ void vxc_freeze_by_size(struct vxc_freeze *freeze);
 /* The dirty rows fill a commit and the previous one still runs: no further entry may be applied.
  * Never without disk space, when the entries that free some must be applied. */
 bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze);
+/* Whether deleting this many scattered rows would fill a commit. */
+bool vxc_freeze_deletes_fill_commit(const struct vxc_freeze *freeze, uint64_t rows);
 /* Collects what the store has finished. */
 void vxc_freeze_collect(struct vxc_freeze *freeze);
 

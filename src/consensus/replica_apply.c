@@ -79,6 +79,7 @@ static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log
 
     return entry->type == VXC_LOG_COMMAND &&
            vxc_entry_read_head(entry->payload, &head, &commands) == 0 && head.count == 0 &&
+           !vxc_fsm_has_expired(replica->options.fsm) &&
            vxc_max_u64(head.stamp_ms, vxc_fsm_stamp_ms(replica->options.fsm)) <
                vxc_fsm_next_deadline_ms(replica->options.fsm) &&
            entry->term == vxc_log_term(replica->options.log, entry->index - 1);

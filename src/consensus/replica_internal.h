@@ -7,6 +7,7 @@
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
+ *   replica_expiry.c   the budget for removing expired map entries
  *   replica_admission.c  input and results of the admission decision
  *   replica_space.c    disk space measurements, and followers without space
  *   replica_remote.c   replication to standbys in other sites
@@ -34,6 +35,7 @@
 #include "consensus/replica.h"
 #include "consensus/space.h"
 #include "consensus/stamp.h"
+#include "fsm/expiry.h"
 
 /* Members of the newest configuration, and as many again that were or will be. */
 enum { VXC_REPLICA_PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX };
@@ -225,6 +227,21 @@ struct vxc_replica_topology {
     uint64_t due_ms;
 };
 
+struct vxc_replica_expiry {
+    uint64_t term;        /* in which this node was the primary; the rest is valid for that term */
+    uint64_t budget_rows; /* that may be removed before the next checkpoint */
+    uint64_t earned_rows; /* added to the budget by writes since the last proposal */
+    uint64_t window_batches;
+    struct vxc_expiry_stats seen; /* at the last update of the budget */
+    uint64_t seen_commands;       /* likewise */
+    uint64_t proposed_index;      /* of the last EXPIRE command */
+    uint64_t retry_ms;            /* after it was rejected */
+    uint64_t checkpoint_index;    /* that is awaited; 0 = none */
+    uint64_t checkpoint_ms;       /* when it was proposed */
+    uint64_t missed_index; /* of the last checkpoint that a follower did not commit in time */
+    uint64_t refill_ms;    /* when the next window starts; 0 = not scheduled */
+};
+
 struct vxc_replica {
     struct vxc_replica_options options;
     struct vxc_vote vote; /* as stored */
@@ -232,6 +249,7 @@ struct vxc_replica {
     struct vxc_proposals proposals;
     struct vxc_freeze freeze;
     struct vxc_replica_time time;
+    struct vxc_replica_expiry expiry;
     bool stopping;
 
     /* what the owner was told last */
@@ -499,6 +517,13 @@ void vxc_replica_intend(struct vxc_replica *replica, enum vxc_membership_change 
                         const char *target);
 /* Proposes the record as it is. As vxc_replica_propose(). */
 int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal *proposal);
+
+/* ---- replica_expiry.c ---- */
+
+/* Counts expired rows; a primary also proposes their removal. Returns ms until the next call. */
+uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms);
+/* The flags of an entry that this node creates now. */
+uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
 
 /* ---- replica_time.c ---- */
 

@@ -42,6 +42,7 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
 /* Writes what the open entry holds, be it nothing, as the log's next entry. */
 static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
 {
+    vxc_entry_set_flags(&replica->proposals.open, vxc_replica_entry_flags(replica));
     const uint64_t count = replica->proposals.open_count;
     const struct vxc_slice payload =
         vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));

@@ -287,6 +287,11 @@ void vxc_entry_finish(struct vxc_buffer *out, uint64_t stamp_ms, uint32_t count)
     vxc_store_u32(out->data + 10, count);
 }
 
+void vxc_entry_set_flags(struct vxc_buffer *out, uint8_t flags)
+{
+    out->data[1] = flags;
+}
+
 int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head, struct vxc_slice *rest)
 {
     struct vxc_reader reader = vxc_reader(entry);
@@ -299,7 +304,7 @@ int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head, str
     if (!vxc_reader_ok(&reader)) {
         return VXC_ECORRUPT;
     }
-    if (format > VXC_ENTRY_FORMAT || read.flags != 0) {
+    if (format > VXC_ENTRY_FORMAT || read.flags > VXC_ENTRY_DEFERS_EXPIRY) {
         return VXC_EVERSION;
     }
     if (format == 0 || read.count > VXC_ENTRY_COMMANDS_MAX) {

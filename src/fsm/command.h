@@ -106,6 +106,9 @@ int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command);
 
 enum { VXC_ENTRY_HEAD_SIZE = 1 + 1 + 8 + 4, VXC_ENTRY_FORMAT = 1 };
 
+/* A flag of format 6: the entry does not start by removing expired map entries (expiry.h). */
+enum { VXC_ENTRY_DEFERS_EXPIRY = 1 };
+
 struct vxc_entry_head {
     uint8_t flags;
     uint64_t stamp_ms; /* cluster time; never goes back */
@@ -116,6 +119,7 @@ struct vxc_entry_head {
 int vxc_entry_begin(struct vxc_buffer *out);
 int vxc_entry_add(struct vxc_buffer *out, const struct vxc_command *command);
 void vxc_entry_finish(struct vxc_buffer *out, uint64_t stamp_ms, uint32_t count);
+void vxc_entry_set_flags(struct vxc_buffer *out, uint8_t flags);
 
 /* Reads the head and leaves `rest` at the first command. */
 int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head,

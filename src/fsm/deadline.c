@@ -1,159 +1,285 @@
-/* Deadlines: what falls due, in the order of time.
+/*   row key  due_ms u64 (big-endian) | kind u8 | row key of the map entry or waiter
+ *   body     empty; for a map entry written in format 6, the size of its key and value, u32
  *
- *   row key  due_ms u64 (big-endian) | kind u8 | row key of the thing      body: empty
+ * A log entry first removes at most VXC_REAP_ROWS_PER_ENTRY rows that are due by its stamp. If more
+ * remain, effective time stops at the first of them and the next entry continues. From format 6 on
+ * this applies only to lock waits, whose keys then start with a further u64 0, so that they never
+ * queue behind map entries. Those expire as expiry.h describes.
  *
- * Reaping is the first thing an entry does: at most VXC_REAP_ROWS_PER_ENTRY rows that are due by
- * the entry's stamp go, in the order of the rows. If more remain, effective time stops at the first
- * of them and the next entry goes on: late, never early.
+ *   EXPIRE  value runs, each due_ms u64 | map id u64 | generation u64 | rows u32: removes the first
+ *           rows of each, VXC_REAP_ROWS_PER_ENTRY at most; a 1 = the entry is also a checkpoint
  */
 #include "fsm/deadline.h"
 
-#include "base/check.h"
+#include "base/order.h"
+#include "fsm/expired.h"
+#include "fsm/expiry.h"
+#include "fsm/memory.h"
+#include "fsm/objects/lock_row.h"
 
-enum { DUE_SIZE = 8, HEAD_SIZE = DUE_SIZE + 1 };
+enum { DUE_SIZE = 8, HEAD_SIZE = DUE_SIZE + 1, RUN_SIZE = 3 * 8 + 4 };
 
-static void row_key_of(uint64_t due_ms, enum vxc_deadline_kind kind, struct vxc_slice key,
-                       struct vxc_row_key *row)
+/* ---- rows ---- */
+
+static void row_key_of(unsigned format, struct vxc_deadline deadline, struct vxc_row_key *key)
 {
-    vxc_check(key.size <= (size_t)VXC_ROW_KEY_SIZE_MAX - HEAD_SIZE);
-    vxc_row_key_begin(row);
-    vxc_row_key_u64(row, due_ms);
-    vxc_row_key_u8(row, (uint8_t)kind);
-    if (key.size != 0) {
-        memcpy(row->data + row->size, key.data, key.size);
+    vxc_row_key_begin(key);
+    if (format >= VXC_FORMAT_EXPIRY && deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
+        vxc_row_key_u64(key, 0);
     }
-    row->size = (uint16_t)(row->size + key.size);
+    vxc_row_key_u64(key, deadline.due_ms);
+    vxc_row_key_u8(key, (uint8_t)deadline.kind);
+    vxc_check(deadline.row.size <= sizeof key->data - key->size);
+    if (deadline.row.size != 0) {
+        memcpy(key->data + key->size, deadline.row.data, deadline.row.size);
+    }
+    key->size = (uint16_t)(key->size + deadline.row.size);
+}
+
+bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline)
+{
+    if (key.size >= DUE_SIZE && vxc_load_be64(key.data) == 0) {
+        key = vxc_slice(key.data + DUE_SIZE, key.size - DUE_SIZE);
+    }
+    if (key.size < HEAD_SIZE + VXC_ROW_ELEMENT_KEY_MIN ||
+        (key.data[DUE_SIZE] != VXC_DEADLINE_MAP_ENTRY &&
+         key.data[DUE_SIZE] != VXC_DEADLINE_LOCK_WAIT)) {
+        return false;
+    }
+    *deadline = (struct vxc_deadline){vxc_load_be64(key.data), key.data[DUE_SIZE],
+                                      vxc_slice(key.data + HEAD_SIZE, key.size - HEAD_SIZE)};
+    return true;
+}
+
+bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_deadline *deadline)
+{
+    if (!vxc_deadline_decode(key, deadline)) {
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid row id");
+        return false;
+    }
+    return true;
 }
 
 void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
-                      struct vxc_slice key)
+                      struct vxc_slice key, uint64_t size)
 {
+    const bool is_deferrable = fsm->format >= VXC_FORMAT_EXPIRY && kind == VXC_DEADLINE_MAP_ENTRY;
+    uint8_t body[sizeof(uint32_t)];
     struct vxc_row_key row;
 
-    row_key_of(due_ms, kind, key, &row);
-    vxc_table_put(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row), vxc_slice(NULL, 0),
-                  vxc_slice(NULL, 0));
+    row_key_of(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
+    vxc_store_u32(body, (uint32_t)size);
+    vxc_table_put(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row),
+                  vxc_slice(body, is_deferrable ? sizeof body : 0), vxc_slice(NULL, 0));
     fsm->deadline_count++;
     fsm->meta_dirty = true;
-    if (due_ms < fsm->next_due_ms) {
-        fsm->next_due_ms = due_ms;
+    if (is_deferrable) {
+        fsm->next_expiry_ms = vxc_min_u64(fsm->next_expiry_ms, due_ms);
+        fsm->uncounted_ms = vxc_min_u64(fsm->uncounted_ms, due_ms);
+    } else {
+        fsm->next_due_ms = vxc_min_u64(fsm->next_due_ms, due_ms);
     }
 }
 
-static void remove_row(struct vxc_fsm *fsm, const struct vxc_row_key *row)
+static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
 {
     vxc_check(fsm->deadline_count > 0);
-    vxc_table_del(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(row));
+    vxc_expired_remove(fsm, key, size);
+    vxc_table_del(fsm->table, VXC_DB_DEADLINES, key);
     fsm->deadline_count--;
     fsm->meta_dirty = true;
     if (fsm->deadline_count == 0) {
-        fsm->next_due_ms = UINT64_MAX;
-    } /* else next_due_ms stays a lower bound: looking for the new first one would take a scan */
+        fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
+    } /* else they remain lower bounds: finding the new first one would take a scan */
 }
 
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
-                         struct vxc_slice key)
+                         struct vxc_slice key, uint64_t size)
 {
     struct vxc_row_key row;
 
-    row_key_of(due_ms, kind, key, &row);
-    remove_row(fsm, &row);
+    row_key_of(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
+    remove_row(fsm, vxc_row_key_slice(&row), size);
 }
 
-static struct vxc_table_scan *scan_all(struct vxc_fsm *fsm)
+/* ---- scans ---- */
+
+/* The deadlines that hold effective time back. */
+static struct vxc_table_scan *scan_ordered(struct vxc_fsm *fsm)
 {
-    return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0), vxc_slice(NULL, 0),
-                               false);
+    static const uint8_t zero[DUE_SIZE];
+    const struct vxc_slice prefix =
+        vxc_slice(zero, fsm->format >= VXC_FORMAT_EXPIRY ? sizeof zero : 0);
+
+    return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, prefix, prefix, false);
+}
+
+struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms)
+{
+    struct vxc_row_key from;
+
+    vxc_row_key_begin(&from);
+    vxc_row_key_u64(&from, vxc_max_u64(from_ms, 1));
+    return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                               vxc_row_key_slice(&from), false);
+}
+
+struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t id,
+                                              uint64_t generation)
+{
+    struct vxc_row_key prefix;
+
+    row_key_of(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
+               &prefix);
+    vxc_row_key_u64(&prefix, id);
+    vxc_row_key_u64(&prefix, generation);
+    return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
+                               vxc_row_key_slice(&prefix), false);
+}
+
+/* Copies up to `rows` keys that are due into fsm->work, because reaping changes rows and cannot run
+ * within the scan. Closes the scan, and returns the time of its next row or UINT64_MAX. */
+static uint64_t collect_due(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint64_t rows)
+{
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
+    uint64_t next_ms = UINT64_MAX;
+
+    vxc_buffer_clear(&fsm->work);
+    while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
+        if (deadline.due_ms > fsm->stamp_ms || rows-- == 0) {
+            next_ms = deadline.due_ms;
+            break;
+        }
+        vxc_must(vxc_buffer_put_bytes(&fsm->work, key));
+    }
+    vxc_table_scan_close(scan);
+    return next_ms;
+}
+
+static uint64_t first_due_ms(struct vxc_fsm *fsm, struct vxc_table_scan *scan)
+{
+    return collect_due(fsm, scan, 0);
 }
 
 void vxc_deadlines_load(struct vxc_fsm *fsm)
 {
-    struct vxc_slice key, body;
-    struct vxc_table_scan *scan;
-
-    fsm->next_due_ms = UINT64_MAX;
+    fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
     if (fsm->deadline_count == 0) {
         return;
     }
-    scan = scan_all(fsm);
-    if (vxc_table_scan_next(scan, &key, &body) && key.size >= HEAD_SIZE) {
-        fsm->next_due_ms = vxc_load_be64(key.data);
+    fsm->next_due_ms = first_due_ms(fsm, scan_ordered(fsm));
+    if (fsm->format >= VXC_FORMAT_EXPIRY) {
+        fsm->uncounted_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, 0));
+        fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
     }
-    vxc_table_scan_close(scan);
 }
 
-/* Copies the keys of what is due into fsm->work as a list, at most as many as one entry reaps, and
- * notes when the next one behind them is due. Reaping changes rows, so it cannot run within the
- * scan. */
-static uint32_t collect_due(struct vxc_fsm *fsm, uint64_t stamp_ms)
+bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
 {
-    struct vxc_table_scan *scan = scan_all(fsm);
+    struct vxc_table_scan *scan = vxc_table_scan_open(
+        fsm->table, VXC_DB_LOCKS, vxc_slice_of_string("w"), vxc_row_key_slice(waiter), true);
+    struct vxc_waiter decoded = {.due_ms = VXC_WAIT_NEVER};
     struct vxc_slice key, body;
-    uint32_t count = 0;
+    const bool found = vxc_table_scan_next(scan, &key, &body);
 
-    vxc_buffer_clear(&fsm->work);
-    fsm->next_due_ms = UINT64_MAX;
-    while (vxc_table_scan_next(scan, &key, &body)) {
-        if (key.size < HEAD_SIZE) {
-            vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid row id");
-            break;
+    if (found) {
+        memcpy(waiter->data, key.data, key.size);
+        waiter->size = (uint16_t)key.size;
+        if (vxc_waiter_decode(key, body, &decoded) != 0) {
+            vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed waiter");
         }
-        if (vxc_load_be64(key.data) > stamp_ms || count == VXC_REAP_ROWS_PER_ENTRY) {
-            fsm->next_due_ms = vxc_load_be64(key.data);
-            break;
-        }
-        if (vxc_buffer_put_bytes(&fsm->work, key) != 0) {
-            vxc_fatal("out of memory while processing expired rows");
-        }
-        count++;
     }
     vxc_table_scan_close(scan);
-    return count;
+    if (decoded.due_ms != VXC_WAIT_NEVER) {
+        const struct vxc_deadline deadline = {decoded.due_ms, VXC_DEADLINE_LOCK_WAIT,
+                                              vxc_row_key_slice(waiter)};
+        struct vxc_row_key row;
+
+        row_key_of(fsm->format, deadline, &row);
+        vxc_table_del(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row));
+        row_key_of(VXC_FORMAT_EXPIRY, deadline, &row);
+        vxc_table_put(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row), vxc_slice(NULL, 0),
+                      vxc_slice(NULL, 0));
+    }
+    return found;
 }
 
-static void reap_one(struct vxc_fsm *fsm, struct vxc_slice key)
+/* ---- reaping ---- */
+
+static void reap_collected(struct vxc_fsm *fsm)
 {
-    uint64_t due_ms = vxc_load_be64(key.data);
-    struct vxc_slice thing = vxc_slice(key.data + HEAD_SIZE, key.size - HEAD_SIZE);
-    struct vxc_row_key row;
-    struct vxc_slice body;
+    struct vxc_slice rest = vxc_buffer_slice(&fsm->work);
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
 
-    if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
-        return; /* withdrawn by what was reaped before it */
-    }
-    row_key_of(due_ms, (enum vxc_deadline_kind)key.data[DUE_SIZE], thing, &row);
-    remove_row(fsm, &row);
-    vxc_buffer_clear(&fsm->scratch);
-    fsm->time_ms = due_ms > fsm->time_ms ? due_ms : fsm->time_ms;
-    switch (key.data[DUE_SIZE]) {
-    case VXC_DEADLINE_MAP_ENTRY:
-        vxc_map_entry_due(fsm, thing, due_ms);
-        break;
-    case VXC_DEADLINE_LOCK_WAIT:
-        vxc_lock_wait_due(fsm, thing, due_ms);
-        break;
-    default:
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "unknown deadline type");
-        break;
-    }
-}
-
-void vxc_deadlines_reap(struct vxc_fsm *fsm)
-{
-    struct vxc_slice rest, key;
-    uint64_t next_ms;
-    uint32_t count;
-
-    if (fsm->stamp_ms >= fsm->next_due_ms) {
-        count = collect_due(fsm, fsm->stamp_ms);
-        rest = vxc_buffer_slice(&fsm->work);
-        for (uint32_t i = 0; i < count && vxc_list_next(&rest, &key) == 0; i++) {
-            reap_one(fsm, key);
+    while (vxc_list_next(&rest, &key) == 0 && vxc_deadline_decode(key, &deadline)) {
+        if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
+            continue; /* withdrawn by what was reaped before it */
         }
+        vxc_buffer_clear(&fsm->scratch);
+        fsm->time_ms = vxc_max_u64(fsm->time_ms, deadline.due_ms);
+        if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
+            remove_row(fsm, key, 0);
+            vxc_lock_wait_due(fsm, deadline.row, deadline.due_ms);
+            continue;
+        }
+        if (!vxc_map_entry_due(fsm, deadline.row, deadline.due_ms)) {
+            remove_row(fsm, key, 0);
+        }
+        fsm->ttls_reaped++;
     }
-    next_ms = fsm->next_due_ms < fsm->stamp_ms ? fsm->next_due_ms : fsm->stamp_ms;
-    if (next_ms > fsm->time_ms) {
-        fsm->time_ms = next_ms;
+}
+
+static void reap_map_entries(struct vxc_fsm *fsm)
+{
+    const uint64_t next_ms =
+        collect_due(fsm, vxc_deadlines_scan(fsm, 0), VXC_EXPIRY_ROWS_PER_ENTRY);
+
+    reap_collected(fsm);
+    if (next_ms > fsm->stamp_ms) {
+        fsm->next_expiry_ms = fsm->uncounted_ms = next_ms;
+    }
+}
+
+void vxc_deadlines_reap(struct vxc_fsm *fsm, bool defers_expiry)
+{
+    if (fsm->stamp_ms >= fsm->next_due_ms) {
+        fsm->next_due_ms = collect_due(fsm, scan_ordered(fsm), VXC_REAP_ROWS_PER_ENTRY);
+        reap_collected(fsm);
+    }
+    fsm->time_ms = vxc_max_u64(fsm->time_ms, vxc_min_u64(fsm->next_due_ms, fsm->stamp_ms));
+    if (!defers_expiry && vxc_fsm_has_expired(fsm)) {
+        reap_map_entries(fsm);
+    }
+    if (fsm->stamp_ms >= fsm->next_expiry_ms) {
+        fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
+    }
+}
+
+void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct vxc_result *result)
+{
+    struct vxc_reader runs = vxc_reader(command->value);
+    uint64_t left = VXC_REAP_ROWS_PER_ENTRY;
+
+    if (command->value.size % RUN_SIZE != 0) {
+        vxc_result_fail(result, VXC_EINVAL, "invalid list of expired rows");
+        return;
+    }
+    while (left > 0 && vxc_reader_left(&runs) > 0) {
+        const uint64_t due_ms = vxc_reader_u64(&runs);
+        const uint64_t id = vxc_reader_u64(&runs);
+        const uint64_t generation = vxc_reader_u64(&runs);
+        const uint64_t rows = vxc_min_u64(left, vxc_reader_u32(&runs));
+
+        /* The rest of the run is already counted. */
+        (void)collect_due(fsm, vxc_deadlines_scan_run(fsm, due_ms, id, generation), rows);
+        reap_collected(fsm);
+        left -= rows;
+    }
+    if (command->a == 1) {
+        fsm->checkpoint_index = fsm->index;
     }
 }
 
@@ -163,6 +289,7 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
     const struct vxc_slice position = vxc_slice_of_string("d");
     struct vxc_row_key from = {0};
     struct vxc_row_key last = {0};
+    struct vxc_deadline deadline;
     struct vxc_table_scan *scan;
     struct vxc_slice key, body;
 
@@ -176,10 +303,10 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
     for (; count > 0 && vxc_table_scan_next(scan, &key, &body); count--) {
         memcpy(last.data, key.data, key.size);
         last.size = (uint16_t)key.size;
-        if (last.size > HEAD_SIZE && last.data[DUE_SIZE] == VXC_DEADLINE_MAP_ENTRY &&
-            !vxc_map_entry_is_current(fsm,
-                                      vxc_slice(last.data + HEAD_SIZE, key.size - HEAD_SIZE))) {
-            remove_row(fsm, &last);
+        if (vxc_deadline_decode(vxc_row_key_slice(&last), &deadline) &&
+            deadline.kind == VXC_DEADLINE_MAP_ENTRY &&
+            !vxc_map_entry_is_current(fsm, deadline.row)) {
+            remove_row(fsm, vxc_row_key_slice(&last), 0);
         }
     }
     vxc_table_scan_close(scan);

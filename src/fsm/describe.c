@@ -1,11 +1,11 @@
 #include "fsm/describe.h"
 
 #include "base/error.h"
+#include "fsm/deadline.h"
 #include "fsm/objects/element.h"
 
 enum {
     META_WORDS_OFFSET = 1 + 1 + 4 + 4 + 16,
-    DEADLINE_HEAD_SIZE = 8 + 1,
     MULTIMAP_KEY_TAG = 'k',
 };
 
@@ -180,22 +180,15 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
 
 static int describe_deadline(struct vxc_slice key, struct vxc_json *json)
 {
-    if (key.size < DEADLINE_HEAD_SIZE) {
+    struct vxc_deadline deadline;
+
+    if (!vxc_deadline_decode(key, &deadline)) {
         return VXC_ECORRUPT;
     }
-    vxc_json_u64(json, "due_ms", vxc_load_be64(key.data));
-    switch (key.data[8]) {
-    case VXC_DEADLINE_MAP_ENTRY:
-        vxc_json_string(json, "kind", "map entry");
-        break;
-    case VXC_DEADLINE_LOCK_WAIT:
-        vxc_json_string(json, "kind", "lock wait");
-        break;
-    default:
-        return VXC_ECORRUPT;
-    }
-    vxc_json_bytes(json, "row",
-                   vxc_slice(key.data + DEADLINE_HEAD_SIZE, key.size - DEADLINE_HEAD_SIZE));
+    vxc_json_u64(json, "due_ms", deadline.due_ms);
+    vxc_json_string(json, "kind",
+                    deadline.kind == VXC_DEADLINE_MAP_ENTRY ? "map entry" : "lock wait");
+    vxc_json_bytes(json, "row", deadline.row);
     return 0;
 }
 

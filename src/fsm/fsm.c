@@ -4,9 +4,11 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/planted.h"
 #include "fsm/deadline.h"
 #include "fsm/dump.h"
+#include "fsm/expired.h"
 #include "fsm/format.h"
 #include "fsm/memory.h"
 #include "fsm/meta.h"
@@ -28,7 +30,8 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
     fsm->table = table;
     vxc_meta_begin(fsm);
     rv = vxc_meta_load(fsm, err);
-    if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0)) {
+    if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0 ||
+                    vxc_expired_create(fsm) != 0)) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory for object headers");
     }
     if (rv == 0) {
@@ -84,6 +87,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_watches_free(fsm);
     vxc_sessions_free(fsm);
     vxc_limits_free(fsm);
+    vxc_expired_free(fsm);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);
@@ -141,6 +145,8 @@ static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *comm
         bootstrap(fsm, command, result);
     } else if (command->op == VXC_OP_CHECKPOINT) {
         fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
+    } else if (command->op == VXC_OP_EXPIRE) {
+        vxc_deadlines_apply(fsm, command, result);
     } else {
         vxc_result_unimplemented(result);
     }
@@ -274,14 +280,14 @@ static void finish_entry(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
     fsm->ordinal = 0;
 }
 
-static void begin_entry(struct vxc_fsm *fsm, uint64_t stamp_ms)
+static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
 {
     fsm->position = 0;
     fsm->ordinal = 0;
-    if (stamp_ms > fsm->stamp_ms) { /* time never goes back, whatever a stamp says */
-        fsm->stamp_ms = stamp_ms;
+    if (head->stamp_ms > fsm->stamp_ms) { /* time never goes back, whatever a stamp says */
+        fsm->stamp_ms = head->stamp_ms;
     }
-    vxc_deadlines_reap(fsm);
+    vxc_deadlines_reap(fsm, (head->flags & VXC_ENTRY_DEFERS_EXPIRY) != 0);
 }
 
 /* Head and commands of the entry, before anything of it is applied. */
@@ -373,6 +379,9 @@ static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
 
         fsm->position = fsm->applied_position;
         look_ahead(fsm, &pipeline, fsm->position);
+        if (!vxc_expired_is_counted(fsm) && !vxc_expired_prepare(fsm, command)) {
+            return check_damage(fsm, err);
+        }
         apply_command(fsm, command, &result);
         entry->rest = pipeline.after[slot];
         if (entry->task != NULL) {
@@ -423,7 +432,7 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
     fsm->entry.after_each = after_each;
     fsm->entry.data = data;
     if (skip == 0) {
-        begin_entry(fsm, head.stamp_ms);
+        begin_entry(fsm, &head);
     }
     for (uint32_t i = 0; i < skip; i++) {
         struct vxc_slice skipped;
@@ -496,6 +505,9 @@ bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
         command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
     uint64_t items = command->value.size / BYTES_PER_ITEM;
 
+    if (command->op == VXC_OP_EXPIRE) { /* the disk reserve covers one batch per entry */
+        return command->value.size != 0;
+    }
     if (command->op == VXC_OP_LIMIT_SET) { /* it may have to measure a namespace */
         return fsm->work_limit != 0 && command->a == VXC_RESOURCE_NAMESPACE_BYTES;
     }
@@ -606,7 +618,7 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm)
 
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm)
 {
-    return fsm->next_due_ms;
+    return vxc_min_u64(fsm->next_due_ms, fsm->next_expiry_ms);
 }
 
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm)

@@ -1,8 +1,7 @@
 /* The state machine: applies entries of the log to the table, answers queries, emits events.
  *
- * apply() carries out one entry. Cluster time moves to the entry's stamp. Due rows (times to live,
- * lock waits) are removed first, at most VXC_REAP_ROWS_PER_ENTRY in the order of (deadline, key).
- * If more remain, effective time stops at the next deadline: late, never early. Then come the
+ * apply() carries out one entry. Cluster time moves to the entry's stamp. Lock waits time out
+ * and map entries expire first (deadline.c, expiry.h), late rather than early. Then come the
  * commands, each wholly or not at all, validated before its first write. Results and events come
  * out through the hooks, the events of a command before its result. Everything is a function of the
  * log alone: no clock, no randomness, no file, no float. Ids and tokens come from the replicated

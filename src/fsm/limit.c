@@ -13,6 +13,7 @@
  */
 #include "fsm/deadline.h"
 #include "fsm/describe.h"
+#include "fsm/expired.h"
 #include "fsm/hash.h"
 #include "fsm/memory.h"
 #include "fsm/task.h"
@@ -249,11 +250,29 @@ void vxc_limits_flush(struct vxc_fsm *fsm)
 
 /* ---- usage ---- */
 
+/* The stored usage includes expired entries. This excludes those that are counted. */
+static struct vxc_limit_view visible(const struct vxc_fsm *fsm, const struct limit *limit)
+{
+    struct vxc_limit_view view = limit->view;
+
+    if (is_of_namespace(limit)) {
+        view.used -= vxc_expired_usage(fsm, vxc_load_be64(limit->key.data + KEY_HEAD_SIZE));
+    }
+    return view;
+}
+
+static uint64_t exact_usage(struct vxc_fsm *fsm, const struct limit *limit)
+{
+    vxc_expired_count(fsm, UINT64_MAX);
+    return visible(fsm, limit).used;
+}
+
 bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
 {
     const struct limit *limit = find_namespace(fsm, namespace_id);
 
-    return limit == NULL || limit->view.used + growth <= limit->view.limit;
+    return limit == NULL || visible(fsm, limit).used + growth <= limit->view.limit ||
+           exact_usage(fsm, limit) + growth <= limit->view.limit;
 }
 
 static void move(struct limit *limit, int64_t change)
@@ -319,7 +338,7 @@ static void store(struct vxc_fsm *fsm, struct limit *limit, uint64_t value,
     limit->view.limit = value;
     write_row(fsm, limit);
     result->found = true;
-    result->number = (int64_t)limit->view.used;
+    result->number = (int64_t)exact_usage(fsm, limit);
 }
 
 static bool may_add(const struct vxc_fsm *fsm, struct vxc_result *result)
@@ -462,10 +481,11 @@ void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- inspection ---- */
 
-static bool view_of(const struct limit *limit, struct vxc_limit_view *view)
+static bool view_of(const struct vxc_fsm *fsm, const struct limit *limit,
+                    struct vxc_limit_view *view)
 {
     if (limit != NULL) {
-        *view = limit->view;
+        *view = visible(fsm, limit);
     }
     return limit != NULL;
 }
@@ -473,20 +493,22 @@ static bool view_of(const struct limit *limit, struct vxc_limit_view *view)
 bool vxc_fsm_namespace_limit(struct vxc_fsm *fsm, uint64_t namespace_id,
                              struct vxc_limit_view *view)
 {
-    return view_of(find_namespace(fsm, namespace_id), view);
+    return view_of(fsm, find_namespace(fsm, namespace_id), view);
 }
 
 bool vxc_fsm_user_limit(struct vxc_fsm *fsm, enum vxc_resource resource, struct vxc_slice user,
                         struct vxc_limit_view *view)
 {
-    return view_of(find_user(fsm, resource, user), view);
+    return view_of(fsm, find_user(fsm, resource, user), view);
 }
 
 void vxc_fsm_each_limit(struct vxc_fsm *fsm,
                         void (*each)(void *data, const struct vxc_limit_view *view), void *data)
 {
     for (const struct limit *l = fsm->limits->by_key; l != NULL; l = l->by_key.next) {
-        each(data, &l->view);
+        const struct vxc_limit_view view = visible(fsm, l);
+
+        each(data, &view);
     }
 }
 
@@ -501,7 +523,7 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
     if (limit == NULL) {
         return false;
     }
-    head_encode(limit, limit->view.used, head);
+    head_encode(limit, exact_usage(fsm, limit), head);
     vxc_must(vxc_buffer_append(work, head, sizeof head));
     vxc_must(vxc_buffer_append(work, limit->view.name.data, limit->view.name.size));
     *row = (struct vxc_page_row){limit->view.name, vxc_buffer_slice(work), true};

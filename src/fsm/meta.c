@@ -62,7 +62,7 @@ void vxc_meta_begin(struct vxc_fsm *fsm)
     fsm->next_id = 1; /* 0 is the default namespace, and "none" elsewhere */
     fsm->next_token = 1;
     fsm->quota_bytes = VXC_QUOTA_BYTES_DEFAULT;
-    fsm->next_due_ms = UINT64_MAX;
+    fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
 }
 
 int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)

@@ -57,6 +57,7 @@ struct vxc_intended;        /* src/fsm/intended.h */
 struct vxc_sites;           /* src/fsm/site.c */
 struct vxc_users;           /* src/fsm/user.c */
 struct vxc_limits;          /* src/fsm/limit.c */
+struct vxc_expired;         /* src/fsm/expired.c */
 struct vxc_address_edit;    /* src/fsm/sessions/address.h */
 struct vxc_task;            /* src/fsm/task.h */
 struct vxc_watch;           /* src/fsm/sessions/watch_internal.h */
@@ -120,7 +121,10 @@ struct vxc_fsm {
     uint64_t work_end;       /* the value of vxc_fsm_work() at which this call pauses */
     uint64_t extra_work;     /* units that the table does not count */
     uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
-    uint64_t next_due_ms;    /* no deadline falls due before this */
+    uint64_t next_due_ms;    /* no deadline is due before this; in format 6, no lock wait */
+    uint64_t next_expiry_ms; /* format 6: no visible map entry expires before this */
+    uint64_t uncounted_ms;   /* format 6: nor any that `expired` does not include */
+    uint64_t ttls_added, ttls_reaped; /* see struct vxc_expiry_stats */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
     struct vxc_error damage; /* first row met that no version of ours wrote; stops the node */
     uint64_t flushed_index;  /* what the meta row says */
@@ -139,6 +143,7 @@ struct vxc_fsm {
     struct vxc_intended *intended;
     struct vxc_users *users;
     struct vxc_limits *limits;
+    struct vxc_expired *expired;
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
 
     /* Counts kept by the modules. The meta row keeps (so that a restart need not count rows):
@@ -347,15 +352,20 @@ void vxc_users_free(struct vxc_fsm *fsm);
 enum vxc_deadline_kind { VXC_DEADLINE_MAP_ENTRY = 1, VXC_DEADLINE_LOCK_WAIT = 2 };
 
 /* Adds or removes (due, kind, key); key = row key of the map entry or of the waiter, ≤ 490
- * bytes. */
+ * bytes. size = bytes of the entry's key and value; 0 for a waiter. */
 void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
-                      struct vxc_slice key);
+                      struct vxc_slice key, uint64_t size);
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
-                         struct vxc_slice key);
+                         struct vxc_slice key, uint64_t size);
 /* False when the map of this entry was cleared or destroyed since its deadline was added. */
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
-/* Called by the reaper of deadline.c for rows that are due; the row itself is already gone. */
-void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
+/* Bytes of the key and value of a current entry. */
+uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key);
+/* Sends the expiry event of a current entry, and leaves its row. */
+void vxc_map_entry_announce(struct vxc_fsm *fsm, struct vxc_slice row_key);
+/* Removes an expired entry with its deadline. False: it is not current, and nothing was removed. */
+bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
+/* Times a waiter out; its deadline is already removed. */
 void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 
 /* ---- events (watch.c): watches, the ring of data events, the rows of state events ---- */

@@ -1,6 +1,7 @@
 /* Requests that only look: what they need before they may be answered, and the answer. */
 #include "base/check.h"
 #include "base/planted.h"
+#include "fsm/expiry.h"
 #include "gateway/gateway_internal.h"
 
 /* A read below this fraction of a turn's work is not counted: socket read sizes limit those. */
@@ -25,6 +26,12 @@ static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t 
     return !is_answered_anywhere(kind, flags);
 }
 
+static bool awaits_count(const struct vxc_gateway *g, uint16_t kind)
+{
+    return vxc_gateway_has_replica(g) &&
+           vxc_fsm_query_awaits_count(g->options.fsm, vxc_message_op(kind));
+}
+
 bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -37,7 +44,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
         return false;
     }
     /* A read with a write behind it cannot yield: it shows the state before that write. */
-    if (g->rounds.work < g->options.read_work || caller->proposed > 0) {
+    if ((g->rounds.work < g->options.read_work && !awaits_count(g, kind)) || caller->proposed > 0) {
         return true;
     }
     g->rounds.yielded = true;
@@ -185,6 +192,9 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     r->flags = flags;
     r->round = round;
     caller->scans += caller->proposed > 0 && vxc_op_does(vxc_message_op(m->kind), VXC_EFFECT_SCAN);
+    if (caller->proposed > 0 && awaits_count(g, m->kind)) { /* the next write waits for it */
+        caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
+    }
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }

@@ -1,6 +1,7 @@
 #include "fsm/objects/element.h"
 
 #include "base/check.h"
+#include "base/planted.h"
 
 enum { HEAD_SIZE_FIXED = 1 + 8 + 8 + 4 };
 
@@ -59,6 +60,12 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
                   element->value);
 }
 
+static bool is_expired(const struct vxc_fsm *fsm, const struct vxc_element *element)
+{
+    return element->expires_at_ms != 0 && element->expires_at_ms <= fsm->stamp_ms &&
+           fsm->format >= VXC_FORMAT_EXPIRY && !VXC_PLANTED(expired_entry_is_visible);
+}
+
 bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command, struct vxc_place *place,
                         struct vxc_result *result)
@@ -66,7 +73,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     enum vxc_database db = vxc_object_database(kind);
     struct vxc_slice body;
 
-    place->found = false;
+    place->found = place->expired = false;
     if (vxc_object_find(fsm, kind, command->namespace_id, command->name, &place->object) != 0) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_NAME_COLLISION);
         return false;
@@ -88,7 +95,8 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_KEY_COLLISION);
         return false;
     }
-    place->found = true;
+    place->expired = is_expired(fsm, &place->old);
+    place->found = !place->expired;
     return true;
 }
 
@@ -138,6 +146,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     struct vxc_page page;
     struct vxc_row_key prefix;
     struct vxc_slice key, body;
+    uint32_t skipped = 0;
     bool more = false;
 
     if (vxc_object_find(fsm, kind, query->namespace_id, query->name, &object) != 0) {
@@ -158,6 +167,11 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         if (vxc_element_decode(key, prefix.size, body, &element) != 0) {
             vxc_fsm_damaged(fsm, db, "malformed element");
             break;
+        }
+        if (is_expired(fsm, &element)) {
+            vxc_page_mark(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
+            more = ++skipped == VXC_SCAN_PAGE_ROWS_MAX;
+            continue;
         }
         more = !vxc_page_has_room(&page, item_size(&element, what));
         if (!more) {

@@ -39,7 +39,8 @@ struct vxc_place {
     struct vxc_object *object;
     struct vxc_row_key key;
     bool found;
-    struct vxc_element old; /* when found; borrowed until the table changes */
+    bool expired;           /* not found, but its row still exists */
+    struct vxc_element old; /* when found or expired; borrowed until the table changes */
 };
 
 /* Looks an element (command: namespace, name, key) up. False when the result already says why not.
@@ -52,7 +53,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command);
 
-/* Page of an object's elements in the order of keys; query: key cursor, b limits. */
+/* Page of an object's elements in the order of keys; query: key cursor, b limits. It skips at most VXC_SCAN_PAGE_ROWS_MAX expired entries, and may therefore be empty but have a cursor. */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                       const struct vxc_command *query, enum vxc_scan_what what,
                       struct vxc_result *result);

@@ -110,7 +110,8 @@ static void waiter_leave(struct vxc_fsm *fsm, struct vxc_lock *lock,
     queue_unlink(fsm, lock, waiter);
     vxc_session_disown(fsm, waiter->ref.session, VXC_OWNED_WAIT, vxc_row_key_slice(&key));
     if (!due && waiter->due_ms != VXC_WAIT_NEVER) {
-        vxc_deadline_remove(fsm, waiter->due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key));
+        vxc_deadline_remove(fsm, waiter->due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key),
+                            0);
     }
 }
 
@@ -335,7 +336,7 @@ static void enqueue(struct vxc_fsm *fsm, const struct vxc_command *command, stru
     queue_append(fsm, lock, &waiter);
     vxc_session_own(fsm, command->session, VXC_OWNED_WAIT, vxc_row_key_slice(&key));
     if (waiter.due_ms != VXC_WAIT_NEVER) {
-        vxc_deadline_add(fsm, waiter.due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key));
+        vxc_deadline_add(fsm, waiter.due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key), 0);
     }
     vxc_lock_put(fsm, lock);
     result->number = lock->waiter_count;

@@ -91,16 +91,17 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_row_key_user(&place->key, command->key);
     }
     if (old_due_ms != 0) {
-        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY,
-                            vxc_row_key_slice(&place->key));
+        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY, vxc_row_key_slice(&place->key),
+                            old_size);
     }
     if (element.expires_at_ms != 0) {
         vxc_deadline_add(fsm, element.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
-                         vxc_row_key_slice(&place->key));
+                         vxc_row_key_slice(&place->key), size);
     }
     vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
     vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
     if (due_ms != 0 && old_due_ms == 0) {
+        fsm->ttls_added++;
         vxc_usage_note_ttl(fsm, command->namespace_id);
     }
 }
@@ -112,12 +113,21 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     uint64_t size = entry_size(command->key, place->old.value);
 
     notify(fsm, why, command, place);
-    if (place->old.expires_at_ms != 0 && why != VXC_EVENT_EXPIRE) {
+    if (place->old.expires_at_ms != 0) {
         vxc_deadline_remove(fsm, place->old.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
-                            vxc_row_key_slice(&place->key));
+                            vxc_row_key_slice(&place->key), size);
     }
     vxc_table_del(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&place->key));
     vxc_object_changed(fsm, place->object, -1, -(int64_t)size);
+}
+
+static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct vxc_place *place)
+{
+    place->found = true;
+    remove_entry(fsm, command, place, VXC_EVENT_EXPIRE);
+    place->found = place->expired = false;
+    fsm->stats.expired_rows_total++;
 }
 
 static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -133,6 +143,9 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     if (!vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, result)) {
         return;
+    }
+    if (place.expired) { /* its event precedes that of the write */
+        expire_entry(fsm, command, &place);
     }
     switch (command->op) {
     case VXC_OP_MAP_PUT:
@@ -200,38 +213,71 @@ static struct vxc_object *map_of(struct vxc_fsm *fsm, struct vxc_slice row_key)
 
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
-    /* A malformed key is reported when it falls due. */
-    return row_key.size < VXC_ROW_ELEMENT_KEY_MIN || map_of(fsm, row_key) != NULL;
+    return map_of(fsm, row_key) != NULL;
 }
 
-void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
+/* Reads the entry that a deadline refers to. */
+static bool read_entry(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_element *entry)
 {
-    struct vxc_command command = {.op = VXC_OP_MAP_REMOVE};
-    VXC_UNINITIALIZED struct vxc_place place;
     struct vxc_slice body;
 
-    if (row_key.size < VXC_ROW_ELEMENT_KEY_MIN || row_key.size > VXC_ROW_KEY_SIZE_MAX) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid reference to a map entry");
-        return;
-    }
-    place.object = map_of(fsm, row_key);
-    if (place.object == NULL) {
-        return;
-    }
-    memcpy(place.key.data, row_key.data, row_key.size);
-    place.key.size = (uint16_t)row_key.size;
     if (vxc_table_get(fsm->table, VXC_DB_MAPS, row_key, &body) != 0 ||
-        vxc_element_decode(row_key, VXC_ROW_ELEMENT_KEY_MIN, body, &place.old) != 0 ||
-        place.old.expires_at_ms != due_ms) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
-        return;
+        vxc_element_decode(row_key, VXC_ROW_ELEMENT_KEY_MIN, body, entry) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline without a map entry");
+        return false;
     }
-    command.namespace_id = place.object->header.namespace_id;
-    command.name = place.object->header.name;
-    command.key = place.old.key;
-    place.found = true;
-    remove_entry(fsm, &command, &place, VXC_EVENT_EXPIRE);
-    fsm->stats.expired_rows_total++;
+    return true;
+}
+
+uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
+    struct vxc_element entry;
+
+    return read_entry(fsm, row_key, &entry) ? entry_size(entry.key, entry.value) : 0;
+}
+
+/* Finds that entry as *command would. False if it is not current. */
+static bool locate_row(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_command *command,
+                       struct vxc_place *place)
+{
+    place->object = map_of(fsm, row_key);
+    if (place->object == NULL || !read_entry(fsm, row_key, &place->old)) {
+        return false;
+    }
+    memcpy(place->key.data, row_key.data, row_key.size);
+    place->key.size = (uint16_t)row_key.size;
+    place->found = true;
+    *command = (struct vxc_command){.op = VXC_OP_MAP_REMOVE,
+                                    .namespace_id = place->object->header.namespace_id,
+                                    .name = place->object->header.name,
+                                    .key = place->old.key};
+    return true;
+}
+
+void vxc_map_entry_announce(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
+    VXC_UNINITIALIZED struct vxc_place place;
+    struct vxc_command command;
+
+    if (locate_row(fsm, row_key, &command, &place)) {
+        notify(fsm, VXC_EVENT_EXPIRE, &command, &place);
+    }
+}
+
+bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
+{
+    VXC_UNINITIALIZED struct vxc_place place;
+    struct vxc_command command;
+
+    if (!locate_row(fsm, row_key, &command, &place)) {
+        return false;
+    }
+    if (place.old.expires_at_ms != due_ms) {
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
+        return false;
+    }
+    expire_entry(fsm, &command, &place);
+    return true;
 }
 
 void vxc_map_clear_by_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)

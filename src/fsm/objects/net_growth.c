@@ -151,7 +151,10 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
     /* The survey has rejected names that collide. */
     (void)vxc_object_find(fsm, first->kind, namespace_id, first->name, &object);
     if (object != NULL && emptied != 0) {
-        growth -= vxc_object_elements_cost(&object->header);
+        const struct vxc_object_header visible =
+            vxc_object_visible(fsm, object->id, &object->header);
+
+        growth -= vxc_object_elements_cost(&visible);
     }
     if (object == NULL && created > destroyed) {
         growth += vxc_usage_cost(first->name.size);

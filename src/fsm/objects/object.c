@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "fsm/expired.h"
 
 enum {
     BUCKET_COUNT = 65536,
@@ -316,24 +317,57 @@ int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t name
     return 0;
 }
 
-struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id)
+/* The resident header is newer than its row. */
+static const struct vxc_object_header *current(struct vxc_fsm *fsm,
+                                               const struct vxc_object_header *header)
 {
-    struct vxc_object_header header;
-    struct vxc_object *object;
+    const struct vxc_object *object =
+        vxc_object_resident(fsm, header->kind, header->namespace_id, header->name);
+
+    return object != NULL ? &object->header : header;
+}
+
+bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
+                     struct vxc_object_header *header)
+{
+    struct vxc_object_header stored;
     struct vxc_row_key key;
     struct vxc_slice body;
 
     vxc_row_key_begin(&key);
     vxc_row_key_u64(&key, id);
     if (vxc_table_get(fsm->table, vxc_object_database(kind), vxc_row_key_slice(&key), &body) != 0 ||
-        vxc_object_header_decode(body, &header) != 0) {
-        return NULL;
+        vxc_object_header_decode(body, &stored) != 0) {
+        return false;
     }
-    /* The row may be older than the resident header; only id, kind and name never change. */
-    if (vxc_object_find(fsm, kind, header.namespace_id, header.name, &object) != 0) {
+    *header = *current(fsm, &stored);
+    return true;
+}
+
+struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id)
+{
+    struct vxc_object_header header;
+    struct vxc_object *object;
+
+    if (!vxc_object_peek(fsm, kind, id, &header) ||
+        vxc_object_find(fsm, kind, header.namespace_id, header.name, &object) != 0) {
         return NULL;
     }
     return object != NULL && object->id == id ? object : NULL;
+}
+
+struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
+                                            const struct vxc_object_header *header)
+{
+    struct vxc_object_header visible = *header;
+
+    if (header->kind == VXC_WATCH_MAP) {
+        const struct vxc_expired_sum expired = vxc_expired_of_map(fsm, id, header->generation);
+
+        visible.count -= expired.rows;
+        visible.bytes -= expired.bytes;
+    }
+    return visible;
 }
 
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
@@ -454,6 +488,23 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     result->found = true;
 }
 
+/* Precedes a clear or destroy, and returns the number of visible elements. Watchers get the oldest
+ * VXC_REAP_ROWS_PER_ENTRY pending expiries; the event of the command itself covers any others. */
+static uint64_t discard_expired(struct vxc_fsm *fsm, const struct vxc_object *object)
+{
+    const struct vxc_object_header *header = &object->header;
+    const uint64_t visible = vxc_object_visible(fsm, object->id, header).count;
+
+    if (visible < header->count) {
+        const bool watched = vxc_watched(fsm, VXC_WATCH_MAP, header->namespace_id, header->name);
+
+        vxc_expired_discard(fsm, object->id, header->generation, VXC_REAP_ROWS_PER_ENTRY,
+                            watched ? vxc_map_entry_announce : NULL);
+        fsm->stats.expired_rows_total += header->count - visible;
+    }
+    return visible;
+}
+
 void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                             const struct vxc_command *command, struct vxc_result *result)
 {
@@ -463,9 +514,11 @@ void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     result->found = true;
-    result->number = (int64_t)object->header.count;
-    if (object->header.count != 0) {
-        vxc_object_clear(fsm, object);
+    result->number = (int64_t)discard_expired(fsm, object);
+    const bool has_event = result->number != 0 || object->header.count > VXC_REAP_ROWS_PER_ENTRY;
+
+    vxc_object_clear(fsm, object);
+    if (has_event) {
         vxc_object_notify(fsm, VXC_EVENT_CLEAR, kind, command, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
     }
@@ -480,7 +533,7 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     result->found = true;
-    result->number = (int64_t)object->header.count;
+    result->number = (int64_t)discard_expired(fsm, object);
     vxc_object_destroy(fsm, object);
     vxc_object_notify(fsm, VXC_EVENT_DESTROY, kind, command, vxc_slice(NULL, 0),
                       vxc_slice(NULL, 0));
@@ -493,18 +546,8 @@ void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 
     if (find_for(fsm, kind, query, result, &object) && object != NULL) {
         result->found = true;
-        result->number = (int64_t)object->header.count;
+        result->number = (int64_t)vxc_object_visible(fsm, object->id, &object->header).count;
     }
-}
-
-/* The resident header is newer than its row. */
-static const struct vxc_object_header *current(struct vxc_fsm *fsm,
-                                               const struct vxc_object_header *header)
-{
-    const struct vxc_object *object =
-        vxc_object_resident(fsm, header->kind, header->namespace_id, header->name);
-
-    return object != NULL ? &object->header : header;
 }
 
 int64_t vxc_object_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
@@ -519,13 +562,13 @@ int64_t vxc_object_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct 
     return vxc_usage_cost(header.name.size) + vxc_object_elements_cost(current(fsm, &header));
 }
 
-static void current_sizes(struct vxc_fsm *fsm, const struct vxc_object_header *header,
+static void current_sizes(struct vxc_fsm *fsm, uint64_t id, const struct vxc_object_header *header,
                           uint8_t sizes[16])
 {
-    const struct vxc_object_header *newest = current(fsm, header);
+    const struct vxc_object_header visible = vxc_object_visible(fsm, id, current(fsm, header));
 
-    vxc_store_u64(sizes, newest->count);
-    vxc_store_u64(sizes + 8, newest->bytes);
+    vxc_store_u64(sizes, visible.count);
+    vxc_store_u64(sizes + 8, visible.bytes);
 }
 
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
@@ -552,7 +595,7 @@ void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         }
         more = !vxc_page_has_room(&page, header.name.size + sizeof sizes);
         if (!more) {
-            current_sizes(fsm, &header, sizes);
+            current_sizes(fsm, vxc_load_u64(body.data), &header, sizes);
             sizes_item = vxc_slice(sizes, sizeof sizes);
             vxc_page_add(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size),
                          header.name, &sizes_item);

@@ -68,6 +68,12 @@ const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch
 /* NULL when there is none (any more). */
 struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                          uint64_t id);
+/* Copies its current header, and invalidates no pointer. False when there is none. */
+bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
+                     struct vxc_object_header *header);
+/* The header without the expired entries, which its stored count and bytes include. */
+struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
+                                            const struct vxc_object_header *header);
 /* Precondition: find gave none. */
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                      uint64_t namespace_id, struct vxc_slice name);

@@ -1,16 +1,18 @@
 /* UPGRADE: migrates the state from format 1 to format 2. Each list becomes a header and one row per
  * registration, in the same order. Readers see no change, so there is no event. Event rows of
- * format 1 remain valid and are dropped in their turn. */
+ * format 1 remain valid and are dropped in their turn. Format 6 moves the deadlines of lock waits. */
 #include "fsm/sessions/format1.h"
 
+#include "fsm/deadline.h"
 #include "fsm/memory.h"
 #include "fsm/task.h"
 
 struct upgrade {
     struct vxc_task task;
-    struct vxc_address list; /* being converted; its key is where the next scan starts */
-    size_t next;             /* of its items */
-    uint8_t format;          /* the target; formats 3 and 4 change no existing row */
+    struct vxc_address list;   /* being converted; its key is where the next scan starts */
+    size_t next;               /* of its items */
+    struct vxc_row_key waiter; /* the last one whose deadline was moved */
+    uint8_t format;            /* the target; formats 3 to 5 change no existing row */
 };
 
 /* Loads the next row of format 1. Their keys start with a namespace id, whose first byte is 0. */
@@ -61,6 +63,8 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
 {
     struct upgrade *upgrade = (struct upgrade *)task;
     const struct vxc_address *list = &upgrade->list;
+    const bool moves_deadlines =
+        fsm->format < VXC_FORMAT_EXPIRY && upgrade->format >= VXC_FORMAT_EXPIRY;
 
     if (upgrade->next < list->count) {
         convert(fsm, vxc_row_key_slice(&list->key), &list->items[upgrade->next++]);
@@ -70,7 +74,13 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     if (open_next_list(fsm, upgrade)) {
         return false;
     }
+    if (moves_deadlines && vxc_deadlines_migrate(fsm, &upgrade->waiter)) {
+        return false;
+    }
     fsm->format = upgrade->format;
+    if (moves_deadlines) {
+        vxc_deadlines_load(fsm);
+    }
     fsm->meta_dirty = true;
     result->found = true;
     return true;

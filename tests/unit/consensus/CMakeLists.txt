@@ -7,6 +7,8 @@ vxc_test(consensus cluster_faults SOURCES cluster.c unwritable.c world.c LINK vx
 vxc_test(consensus disk_hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index -Wl,--wrap=vxc_log_is_out_of_space)
 vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)
+vxc_test(consensus expiry SOURCES cluster.c world.c LINK vxc_consensus
+    -Wl,--wrap=vxc_store_collect -Wl,--wrap=vxc_store_stats)
 vxc_test(consensus far SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus admission LINK vxc_consensus)
 vxc_test(consensus flow LINK vxc_consensus)

@@ -39,6 +39,15 @@ static void the_next_deadline_is_known_also_after_a_restart(void **state)
     assert_int_equal(vxc_fsm_next_deadline_ms(f->fsm), f->stamp_ms + 30);
 }
 
+static int setup_format_5(void **state)
+{
+    fixture_format = VXC_FORMAT_EPHEMERAL;
+    const int rv = fixture_setup(state);
+
+    fixture_format = VXC_FORMAT_LATEST;
+    return rv;
+}
+
 static void reaping_stops_at_its_bound_and_time_with_it(void **state)
 {
     struct fixture *f = *state;
@@ -106,7 +115,8 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(the_next_deadline_is_known_also_after_a_restart),
-        T(reaping_stops_at_its_bound_and_time_with_it),
+        cmocka_unit_test_setup_teardown(reaping_stops_at_its_bound_and_time_with_it, setup_format_5,
+                                        fixture_teardown),
         T(time_never_goes_back),
         T(expiry_frees_quota_and_is_told_to_watchers),
     };

@@ -184,6 +184,7 @@ static void apply(struct fixture *f, uint32_t count)
     struct vxc_error err = {0};
 
     vxc_entry_finish(&f->entry, f->stamp_ms, count);
+    vxc_entry_set_flags(&f->entry, f->flags);
     if (vxc_fsm_apply(f->fsm, f->index++, f->term != 0 ? f->term : 1, vxc_buffer_slice(&f->entry),
                       false, 0, NULL, NULL, &err) != 0) {
         fail_msg("%s", err.text);

@@ -32,6 +32,7 @@ struct fixture {
     struct vxc_fsm *fsm;
     uint64_t index;
     uint64_t stamp_ms;
+    uint8_t flags;            /* of the entries */
     uint64_t term;            /* 0 = 1 */
     struct vxc_result result; /* of the last command or query */
     struct vxc_buffer kept;   /* its slices */

@@ -1,6 +1,7 @@
 /* Tenant limits in the state machine: namespace bytes and sessions per user. */
 #include "harness.h"
 
+#include "fsm/expiry.h"
 #include "fsm/limit.h"
 #include "fsm/user.h"
 #include "lib/environment.h"
@@ -174,6 +175,9 @@ static void deadlines_of_cleared_maps_do_not_accumulate(void **state)
         assert_in_range(h->f.fsm->deadline_count, 1, 256);
     }
     fixture_pass_time(&h->f, 1000000);
+    while (vxc_fsm_has_expired(h->f.fsm)) {
+        fixture_pass_time(&h->f, 0);
+    }
     assert_int_equal(count_rows(h, VXC_DB_DEADLINES, ""), 0);
     assert_int_equal(used(h), ITEM + 4); /* the live deadline was kept, and has expired */
 }

@@ -714,6 +714,8 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
     case VXC_OP_FAILOVER:
         fail_over(m, real, out);
         break;
+    case VXC_OP_EXPIRE: /* the model removes entries at their deadline, so it changes nothing */
+        break;
     case VXC_OP_UPGRADE:
     case VXC_OP_SITE_SET:
     case VXC_OP_TOPOLOGY_SET:

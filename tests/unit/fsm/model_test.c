@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/expiry.h"
 #include "fsm/fsm.h"
 #include "fsm/limit.h"
 #include "fsm/user.h"
@@ -853,6 +854,26 @@ static void apply_alike(struct world *w, struct node *node, struct vxc_slice ent
     assert_true(w->fast.event_hash == node->event_hash);
 }
 
+static void add_expiry(void *data, const struct vxc_command *command)
+{
+    assert_int_equal(vxc_entry_add(data, command), 0);
+}
+
+/* Lets expired rows accumulate, and sometimes removes a few. Returns the commands added. */
+static uint32_t defer_expiry(struct world *w, struct vxc_buffer *entry)
+{
+    const size_t size = entry->size;
+
+    if (vxc_fsm_format(w->fast.fsm) >= VXC_FORMAT_EXPIRY && !one_in(w, 50)) {
+        vxc_entry_set_flags(entry, VXC_ENTRY_DEFERS_EXPIRY);
+    }
+    if (one_in(w, 15)) {
+        (void)vxc_fsm_count_expired(w->fast.fsm);
+        vxc_fsm_plan_expiry(w->fast.fsm, 1 + roll(w, 3), entry, add_expiry);
+    }
+    return entry->size != size;
+}
+
 static void step(struct world *w)
 {
     struct record *record = &w->log[w->index++];
@@ -881,6 +902,7 @@ static void step(struct world *w)
         assert_int_equal(vxc_entry_add(&record->entry, &limit), 0);
         count++;
     }
+    count += defer_expiry(w, &record->entry);
     vxc_entry_finish(&record->entry, w->stamp_ms, count);
     if (count > 1 && one_in(w, 30)) {
         w->each.lost_from = roll(w, count);

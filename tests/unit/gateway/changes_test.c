@@ -219,8 +219,7 @@ static void a_put_after_the_deadline_follows_the_expiry(void **state)
     client_close(&old.client);
 }
 
-/* Reads still return such an entry, and it gets no expiry event. */
-static void an_entry_whose_expiry_is_delayed_still_exists(void **state)
+static void a_write_sends_the_delayed_expiry_of_its_key_first(void **state)
 {
     struct world *w = *state;
     struct watcher old;
@@ -237,7 +236,8 @@ static void an_entry_whose_expiry_is_delayed_still_exists(void **state)
     w->state.stamp_ms += 30000;
     change(w, VXC_OP_MAP_PUT, "b", NULL, 0);
     fixture_pass_time(&w->state, 1);
-    expect(&old, VXC_EVENT_PUT, "a", "b");
+    expect(&old, VXC_EVENT_EXPIRE, "a", NULL);
+    expect(&old, VXC_EVENT_PUT, NULL, "b");
     client_expect_nothing(&old.client);
     client_close(&old.client);
 }
@@ -428,7 +428,7 @@ int main(void)
         test(every_write_reports_the_previous_state),
         test(legacy_requests_and_lists_report_it_too),
         test(a_put_after_the_deadline_follows_the_expiry),
-        test(an_entry_whose_expiry_is_delayed_still_exists),
+        test(a_write_sends_the_delayed_expiry_of_its_key_first),
         test(a_new_primary_replays_each_watch_in_its_form),
         test(the_detail_of_a_watch_survives_a_restart),
         test(an_old_value_is_kept_only_while_a_watch_of_its_key_asks),

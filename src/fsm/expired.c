@@ -1,0 +1,503 @@
+/* The count covers the deadline rows up to the key `last`, as a tree: the root has a group for each
+ * namespace, and these have one for each map. A map lists its runs, which are its deadlines of one
+ * millisecond. The rows of a run are adjacent, so they are found without reading other maps'. */
+#include "fsm/expired.h"
+
+#include "base/order.h"
+#include "base/planted.h"
+#include "fsm/expiry.h"
+#include "fsm/hash.h"
+#include "fsm/memory.h"
+#include "fsm/objects/element.h"
+
+/* In place of a namespace, for the deadlines of maps that were cleared or destroyed. */
+#define OBSOLETE UINT64_MAX
+
+enum {
+    TURN_DIVISOR = 4, /* the count takes this part of the work limit; it may read from disk */
+    /* A command adds less usage than this factor times its size, plus one item. */
+    USAGE_PER_BYTE_MAX = 16,
+};
+
+struct run {
+    uint64_t due_ms;
+    uint64_t rows;
+};
+
+struct group_key {
+    uint64_t id;
+    uint64_t generation; /* 0 for a namespace */
+};
+
+struct group {
+    struct group_key key;
+    struct vxc_expired_sum sum;
+    struct group *parent;
+    TAILQ_HEAD(, group) children; /* the one that was served longest ago is first */
+    TAILQ_ENTRY(group) of_parent;
+    uint64_t child_count;
+    struct run *runs; /* of a map, by time; those before first_run are empty */
+    size_t first_run, run_count, run_capacity;
+    UT_hash_handle by_key;
+};
+
+struct vxc_expired {
+    struct group root;
+    struct group *by_key;
+    struct vxc_row_key last;
+    size_t bytes;    /* of the groups and their runs */
+    bool is_awaited; /* by a query */
+};
+
+/* ---- groups ---- */
+
+static struct group *find(const struct vxc_expired *expired, struct group_key key)
+{
+    struct group *group = NULL;
+
+    HASH_FIND(by_key, expired->by_key, &key, sizeof key, group);
+    return group;
+}
+
+static void attach(struct group *group, struct group *parent)
+{
+    group->parent = parent;
+    TAILQ_INSERT_TAIL(&parent->children, group, of_parent);
+    parent->child_count++;
+}
+
+static void detach(struct group *group)
+{
+    TAILQ_REMOVE(&group->parent->children, group, of_parent);
+    group->parent->child_count--;
+}
+
+static struct group *create_group(struct vxc_expired *expired, struct group_key key,
+                                  struct group *parent)
+{
+    struct group *group = vxc_must_calloc(1, sizeof *group);
+
+    group->key = key;
+    TAILQ_INIT(&group->children);
+    attach(group, parent);
+    HASH_ADD(by_key, expired->by_key, key, sizeof key, group);
+    expired->bytes += sizeof *group;
+    return group;
+}
+
+static void free_group(struct vxc_expired *expired, struct group *group)
+{
+    HASH_DELETE(by_key, expired->by_key, group);
+    expired->bytes -= sizeof *group + (group->run_count - group->first_run) * sizeof(struct run);
+    vxc_free(group->runs);
+    vxc_free(group);
+}
+
+static struct group *ensure_namespace(struct vxc_expired *expired, uint64_t id)
+{
+    const struct group_key key = {.id = id};
+    struct group *group = find(expired, key);
+
+    return group != NULL ? group : create_group(expired, key, &expired->root);
+}
+
+static void add(struct group *group, struct vxc_expired_sum sum)
+{
+    for (; group != NULL; group = group->parent) {
+        group->sum.rows += sum.rows;
+        group->sum.bytes += sum.bytes;
+    }
+}
+
+/* Frees the groups that become empty. */
+static void subtract(struct vxc_expired *expired, struct group *group, struct vxc_expired_sum sum)
+{
+    while (group != NULL) {
+        struct group *parent = group->parent;
+
+        vxc_check(group->sum.rows >= sum.rows);
+        group->sum.rows -= sum.rows;
+        group->sum.bytes -= sum.bytes;
+        if (group->sum.rows == 0 && parent != NULL) {
+            detach(group);
+            free_group(expired, group);
+        }
+        group = parent;
+    }
+}
+
+int vxc_expired_create(struct vxc_fsm *fsm)
+{
+    fsm->expired = vxc_calloc(1, sizeof *fsm->expired);
+    if (fsm->expired == NULL) {
+        return VXC_ENOMEM;
+    }
+    TAILQ_INIT(&fsm->expired->root.children);
+    return 0;
+}
+
+void vxc_expired_free(struct vxc_fsm *fsm)
+{
+    struct group *group;
+    struct group *next;
+
+    if (fsm->expired == NULL) {
+        return;
+    }
+    HASH_ITER(by_key, fsm->expired->by_key, group, next)
+    {
+        free_group(fsm->expired, group);
+    }
+    vxc_free(fsm->expired);
+    fsm->expired = NULL;
+}
+
+/* ---- runs ---- */
+
+static void add_to_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms)
+{
+    if (map->run_count > 0 && map->runs[map->run_count - 1].due_ms == due_ms) {
+        map->runs[map->run_count - 1].rows++;
+        return;
+    }
+    if (map->run_count == map->run_capacity) {
+        map->run_count -= map->first_run;
+        if (map->first_run > 0) {
+            memmove(map->runs, map->runs + map->first_run, map->run_count * sizeof *map->runs);
+        }
+        map->first_run = 0;
+        map->run_capacity = map->run_count + map->run_count / 2 + 1;
+        map->runs = vxc_must_realloc(map->runs, map->run_capacity, sizeof *map->runs);
+    }
+    map->runs[map->run_count++] = (struct run){due_ms, 1};
+    expired->bytes += sizeof(struct run);
+}
+
+static int compare_runs(const void *left, const void *right)
+{
+    const struct run *a = left;
+    const struct run *b = right;
+
+    return (a->due_ms > b->due_ms) - (a->due_ms < b->due_ms);
+}
+
+static void remove_from_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms)
+{
+    struct run *run = bsearch(&(struct run){.due_ms = due_ms}, map->runs + map->first_run,
+                              map->run_count - map->first_run, sizeof *run, compare_runs);
+
+    vxc_check(run != NULL && run->rows > 0);
+    run->rows--;
+    while (map->first_run < map->run_count && map->runs[map->first_run].rows == 0) {
+        map->first_run++;
+        expired->bytes -= sizeof *run;
+    }
+}
+
+/* ---- counting ---- */
+
+static struct group_key map_key_of(const struct vxc_deadline *deadline)
+{
+    return (struct group_key){vxc_load_be64(deadline->row.data),
+                              vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE)};
+}
+
+static struct group *ensure_map(struct vxc_fsm *fsm, struct group_key key)
+{
+    struct group *map = find(fsm->expired, key);
+    struct vxc_object_header header;
+    bool is_current;
+
+    if (map != NULL) {
+        return map;
+    }
+    is_current =
+        vxc_object_peek(fsm, VXC_WATCH_MAP, key.id, &header) && header.generation == key.generation;
+    return create_group(
+        fsm->expired, key,
+        ensure_namespace(fsm->expired, is_current ? header.namespace_id : OBSOLETE));
+}
+
+static void count_row(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
+                      struct vxc_slice body)
+{
+    struct group *map = ensure_map(fsm, map_key_of(deadline));
+    struct vxc_expired_sum sum = {.rows = 1};
+
+    if (map->parent->key.id != OBSOLETE) { /* a deadline of an earlier format has no size */
+        sum.bytes = body.size == sizeof(uint32_t) ? vxc_load_u32(body.data)
+                                                  : vxc_map_entry_size(fsm, deadline->row);
+    }
+    add_to_run(fsm->expired, map, deadline->due_ms);
+    add(map, sum);
+}
+
+void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
+{
+    struct vxc_row_key *last = &fsm->expired->last;
+    struct vxc_table_scan *scan;
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
+    uint64_t begun;
+
+    if (vxc_expired_is_counted(fsm)) {
+        return;
+    }
+    scan = last->size != 0 && vxc_load_be64(last->data) >= fsm->uncounted_ms
+               ? vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                                     vxc_row_key_slice(last), true)
+               : vxc_deadlines_scan(fsm, fsm->uncounted_ms);
+    begun = vxc_fsm_work(fsm);
+    do {
+        fsm->uncounted_ms = UINT64_MAX;
+        if (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
+            fsm->uncounted_ms = deadline.due_ms;
+        }
+        if (vxc_expired_is_counted(fsm)) {
+            fsm->expired->is_awaited = false;
+            break;
+        }
+        count_row(fsm, &deadline, body);
+        memcpy(last->data, key.data, key.size);
+        last->size = (uint16_t)key.size;
+    } while (vxc_fsm_work(fsm) - begun < work);
+    vxc_table_scan_close(scan);
+}
+
+static uint64_t work_per_turn(const struct vxc_fsm *fsm)
+{
+    return fsm->work_limit != 0 ? fsm->work_limit / TURN_DIVISOR : UINT64_MAX;
+}
+
+bool vxc_fsm_count_expired(struct vxc_fsm *fsm)
+{
+    if (fsm->expired->bytes >= VXC_EXPIRY_COUNT_BYTES_MAX && !fsm->expired->is_awaited) {
+        return false;
+    }
+    vxc_expired_count(fsm, work_per_turn(fsm));
+    return !vxc_expired_is_counted(fsm);
+}
+
+static bool op_needs_count(uint16_t op)
+{
+    return op == VXC_OP_MAP_SIZE || op == VXC_OP_MAP_LIST || op == VXC_OP_MAP_CLEAR ||
+           op == VXC_OP_MAP_DESTROY || op == VXC_OP_NODE_JOIN || op == VXC_OP_LIMIT_SET ||
+           op == VXC_OP_LIMIT_LIST;
+}
+
+static bool list_needs_count(struct vxc_slice list)
+{
+    struct vxc_command nested;
+    struct vxc_slice rest, item;
+    uint32_t count;
+
+    if (vxc_list_read_head(list, &count, &rest) != 0) {
+        return false;
+    }
+    while (count-- > 0 && vxc_list_next(&rest, &item) == 0) {
+        /* The survey of a transaction asks for the size of a map that it creates. */
+        if (vxc_command_decode(item, &nested) == 0 &&
+            (op_needs_count(nested.op) || nested.op == VXC_OP_MAP_CREATE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool needs_count(struct vxc_fsm *fsm, const struct vxc_command *c)
+{
+    const uint64_t size = c->name.size + c->key.size + c->value.size + c->expect.size;
+    struct vxc_limit_view limit;
+
+    if ((c->op == VXC_OP_TRANSACTION || c->op == VXC_OP_STATE_SYNC) &&
+        (list_needs_count(c->value) || list_needs_count(c->expect))) {
+        return true;
+    }
+    return op_needs_count(c->op) ||
+           (vxc_op_info(c->op)->write_class != VXC_WRITE_REMOVAL &&
+            vxc_fsm_namespace_limit(fsm, c->namespace_id, &limit) &&
+            limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit);
+}
+
+bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    if (!needs_count(fsm, command)) {
+        return true;
+    }
+    vxc_expired_count(fsm, work_per_turn(fsm));
+    return vxc_expired_is_counted(fsm);
+}
+
+bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, uint16_t op)
+{
+    if (vxc_expired_is_counted(fsm) || !op_needs_count(op)) {
+        return false;
+    }
+    fsm->expired->is_awaited = true;
+    return true;
+}
+
+/* ---- removal ---- */
+
+void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
+{
+    struct vxc_expired *expired = fsm->expired;
+    struct vxc_deadline deadline;
+    struct group *map;
+
+    if (expired->root.sum.rows == 0 ||
+        vxc_slice_compare(key, vxc_row_key_slice(&expired->last)) > 0 ||
+        !vxc_deadline_read(fsm, key, &deadline) || deadline.kind != VXC_DEADLINE_MAP_ENTRY) {
+        return;
+    }
+    map = find(expired, map_key_of(&deadline));
+    if (map == NULL) {
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
+        return;
+    }
+    remove_from_run(expired, map, deadline.due_ms);
+    subtract(expired, map, (struct vxc_expired_sum){1, size});
+}
+
+void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation, uint32_t rows,
+                         void (*each)(struct vxc_fsm *fsm, struct vxc_slice row_key))
+{
+    struct group *map;
+
+    vxc_expired_count(fsm, UINT64_MAX);
+    map = find(fsm->expired, (struct group_key){id, generation});
+    if (map == NULL) {
+        return;
+    }
+    for (size_t i = map->first_run; each != NULL && i < map->run_count && rows > 0; i++) {
+        struct vxc_table_scan *scan;
+        struct vxc_deadline deadline;
+        struct vxc_slice key, body;
+
+        if (map->runs[i].rows == 0) {
+            continue;
+        }
+        scan = vxc_deadlines_scan_run(fsm, map->runs[i].due_ms, id, generation);
+        while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
+               vxc_deadline_read(fsm, key, &deadline)) {
+            each(fsm, deadline.row);
+            rows--;
+        }
+        vxc_table_scan_close(scan);
+    }
+    detach(map);
+    subtract(fsm->expired, map->parent, map->sum);
+    map->sum.bytes = 0;
+    attach(map, ensure_namespace(fsm->expired, OBSOLETE));
+    add(map->parent, map->sum);
+}
+
+/* ---- plans ---- */
+
+struct plan {
+    struct vxc_buffer runs; /* the value of the next command */
+    uint64_t rows;          /* in it */
+    void *data;
+    void (*propose)(void *data, const struct vxc_command *command);
+};
+
+static void finish_command(struct plan *plan)
+{
+    const struct vxc_command command = {.op = VXC_OP_EXPIRE,
+                                        .value = vxc_buffer_slice(&plan->runs)};
+
+    if (plan->rows > 0) {
+        plan->propose(plan->data, &command);
+    }
+    vxc_buffer_clear(&plan->runs);
+    plan->rows = 0;
+}
+
+static void plan_map(struct plan *plan, struct group *map, uint64_t rows)
+{
+    for (const struct run *run = map->runs + map->first_run; rows > 0; run++) {
+        uint64_t left = vxc_min_u64(rows, run->rows);
+
+        rows -= left;
+        while (left > 0) {
+            const uint64_t part = vxc_min_u64(left, VXC_REAP_ROWS_PER_ENTRY - plan->rows);
+
+            vxc_must(vxc_buffer_put_u64(&plan->runs, run->due_ms));
+            vxc_must(vxc_buffer_put_u64(&plan->runs, map->key.id));
+            vxc_must(vxc_buffer_put_u64(&plan->runs, map->key.generation));
+            vxc_must(vxc_buffer_put_u32(&plan->runs, (uint32_t)part));
+            left -= part;
+            plan->rows += part;
+            if (plan->rows == VXC_REAP_ROWS_PER_ENTRY) {
+                finish_command(plan);
+            }
+        }
+    }
+}
+
+/* Gives the children equal shares, and what the small ones leave to the first that can use it. */
+static void divide(struct plan *plan, struct group *group, uint64_t rows,
+                   void (*take)(struct plan *plan, struct group *child, uint64_t rows))
+{
+    const uint64_t served = vxc_min_u64(group->child_count, rows);
+    const uint64_t share = served == 0 || VXC_PLANTED(expiry_in_one_queue) ? 0 : rows / served;
+    struct group *child = TAILQ_FIRST(&group->children);
+    uint64_t spare = rows;
+
+    for (uint64_t i = 0; i < served; i++, child = TAILQ_NEXT(child, of_parent)) {
+        spare -= vxc_min_u64(share, child->sum.rows);
+    }
+    for (uint64_t i = 0; i < served; i++) {
+        child = TAILQ_FIRST(&group->children);
+        rows = vxc_min_u64(share + spare, child->sum.rows);
+        spare -= rows - vxc_min_u64(share, rows);
+        take(plan, child, rows);
+        detach(child);
+        attach(child, group);
+    }
+}
+
+static void plan_namespace(struct plan *plan, struct group *space, uint64_t rows)
+{
+    divide(plan, space, rows, plan_map);
+}
+
+void vxc_fsm_plan_expiry(struct vxc_fsm *fsm, uint64_t rows, void *data,
+                         void (*propose)(void *data, const struct vxc_command *command))
+{
+    struct plan plan = {.data = data, .propose = propose};
+
+    divide(&plan, &fsm->expired->root, rows, plan_namespace);
+    finish_command(&plan);
+    vxc_buffer_free(&plan.runs);
+}
+
+/* ---- inspection ---- */
+
+struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
+{
+    const struct group *map;
+
+    vxc_expired_count(fsm, UINT64_MAX);
+    map = find(fsm->expired, (struct group_key){id, generation});
+    return map != NULL ? map->sum : (struct vxc_expired_sum){0};
+}
+
+uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    const struct group *space = find(fsm->expired, (struct group_key){.id = namespace_id});
+
+    return space != NULL ? space->sum.bytes + space->sum.rows * VXC_USAGE_ITEM_BYTES : 0;
+}
+
+bool vxc_fsm_has_expired(const struct vxc_fsm *fsm)
+{
+    return fsm->expired->root.sum.rows > 0 || !vxc_expired_is_counted(fsm);
+}
+
+struct vxc_expiry_stats vxc_fsm_expiry_stats(const struct vxc_fsm *fsm)
+{
+    return (struct vxc_expiry_stats){.backlog_rows = fsm->expired->root.sum.rows,
+                                     .added_total = fsm->ttls_added,
+                                     .removed_total = fsm->ttls_reaped};
+}

@@ -1,0 +1,38 @@
+/* The count of expired map entries whose rows still exist (expiry.h). It is not replicated. */
+#ifndef VXC_FSM_EXPIRED_H
+#define VXC_FSM_EXPIRED_H
+
+#include "fsm/deadline.h"
+
+struct vxc_expired_sum {
+    uint64_t rows;
+    uint64_t bytes; /* of keys and values */
+};
+
+int vxc_expired_create(struct vxc_fsm *fsm); /* VXC_ENOMEM */
+void vxc_expired_free(struct vxc_fsm *fsm);
+
+static inline bool vxc_expired_is_counted(const struct vxc_fsm *fsm)
+{
+    return fsm->uncounted_ms > fsm->stamp_ms || fsm->uncounted_ms == UINT64_MAX;
+}
+
+/* Continues the count for about `work` units. Changes no row and invalidates no pointer. */
+void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work);
+/* Counts within the entry's work limit if the command may need that. False: the entry must pause
+ * before the command. */
+bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command);
+
+/* The deadline row `key` of an entry of `size` bytes was removed. */
+void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size);
+/* This generation of a map is about to be cleared or destroyed. Calls `each`, unless it is NULL,
+ * with the row keys of its oldest `rows` expired entries. */
+void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation, uint32_t rows,
+                         void (*each)(struct vxc_fsm *fsm, struct vxc_slice row_key));
+
+/* Completes the count first. */
+struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
+/* Their share of the usage of a namespace (usage.h), as far as they are counted. */
+uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id);
+
+#endif
