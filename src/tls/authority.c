@@ -491,7 +491,7 @@ static bool is_empty_directory(const char *path)
 
 static int refuse_what_is_there(const char *dir, struct vxc_error *err)
 {
-    static const char *const folders[] = {"ca", "node", "admin", "client"};
+    static const char *const folders[] = {"ca", "node", "admin", "client", "trust"};
 
     for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
         char path[PATH_SIZE];
@@ -529,6 +529,9 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
 
         rv = issue_known(&ca, dir, i, &order, err);
     }
+    (void)snprintf(folder, sizeof folder, "%s/trust", dir);
+    rv = rv != 0 ? rv : make_folder(folder, 0755, err);
+    rv = rv != 0 ? rv : write_pem(folder, "ca.crt", ca.certificate, NULL, err);
     free_authority(&ca);
     return rv;
 }

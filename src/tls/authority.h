@@ -5,6 +5,7 @@
  *     DIR/admin   …                            for admin.vxc.internal
  *     DIR/client  …                            for client.vxc.internal
  *     DIR/NAME    …                            for NAME
+ *     DIR/trust   ca.crt                       for clients that authenticate with a token
  *
  * Keys are P-256 in PKCS #8. Certificates are good from yesterday on, for clocks differ. */
 #ifndef VXC_TLS_AUTHORITY_H

@@ -23,6 +23,8 @@ verified() { # FOLDER
         grep -q 'BEGIN PRIVATE KEY' "certs/$name/tls.key" # PKCS #8
         openssl x509 -in "certs/$name/tls.crt" -noout -ext subjectAltName | grep "DNS:$name.vxc.internal"
     done
+    [ "$(ls certs/trust)" = ca.crt ]
+    cmp certs/trust/ca.crt certs/ca/ca.crt
     sha256sum certs/*/* >before
     exits 4 vxc cert init certs
     says 'certs/ca already exists; nothing was changed'

@@ -42,6 +42,7 @@ static int run_init(struct vxc_cli *cli)
                 "created %s/node for the nodes (vxcd --tls), and %s/admin and %s/client for "
                 "clients (vxc --tls)",
                 dir, dir, dir);
+    vxc_cli_say(cli, "clients with a token need only %s/trust, which holds no key", dir);
     vxc_cli_say(cli,
                 "%s/ca/ca.key is the CA's private key: keep it safe; it is needed only to issue "
                 "certificates",

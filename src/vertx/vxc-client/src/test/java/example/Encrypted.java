@@ -13,7 +13,7 @@ public final class Encrypted {
     /** @param arguments endpoints, the directory with ca.crt, the token file */
     public static void main(String[] arguments) {
         VxcOptions options = new VxcOptions(arguments[0])
-                .tls(arguments[1]) // certs/client
+                .tls(arguments[1]) // certs/trust
                 .tokenFile(arguments[2]); // shop.token
         try (VxcClient client = VxcClient.create(options)) {
             client.map("m").put("k".getBytes(UTF_8), "v".getBytes(UTF_8)).toCompletableFuture().join();

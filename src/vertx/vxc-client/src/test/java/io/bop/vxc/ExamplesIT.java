@@ -71,7 +71,7 @@ class ExamplesIT {
         try (Vxcd secure = Vxcd.alone(folder.resolve("secure"), "--tls", certificates + "/node")) {
             Vxc.run("-e", secure.endpoint(), "--tls", certificates + "/admin", "user", "add", "shop", "--grant",
                     "write:", "--token-file", token);
-            assertTrue(output(() -> Encrypted.main(new String[] {secure.endpoint(), certificates + "/client", token}))
+            assertTrue(output(() -> Encrypted.main(new String[] {secure.endpoint(), certificates + "/trust", token}))
                     .contains("put over TLS"));
         }
     }
