@@ -10,7 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BACKLOG = 1024, SWEEP_MS = 1000 };
+/* All clients connect at once after a failover, and a full backlog makes the node look unreachable.
+ * The kernel limits it to net.core.somaxconn. */
+enum { BACKLOG = 16384 };
+enum { SWEEP_MS = 1000 };
 
 static void refuse(struct vxc_listener *l);
 
@@ -76,7 +79,9 @@ void vxc_listener_sweep(struct vxc_listener *l)
     }
     for (struct vxc_conn *c = l->conns; c != NULL; c = next) {
         next = c->next;
-        vxc_conn_sweep(c, now_ms);
+        if (!vxc_secure_is_queued(c)) {
+            vxc_conn_sweep(c, now_ms);
+        }
     }
     if (!l->spare_taken) {
         vxc_spares_free(l);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/planted.h"
 #include "tls/hello.h"
 #include "wire/message.h"
 
@@ -89,7 +90,18 @@ static void take_step(struct vxc_conn *conn)
         memmove(conn->pending.data, conn->pending.data + whole, conn->pending.size);
     }
     shake->size += whole;
+    if (shake->steps == 0 && !begins) {
+        shake->priority =
+            vxc_tls_claims_membership(vxc_buffer_slice(&shake->in)) ? SHAKE_MEMBER : SHAKE_CLIENT;
+    }
+    shake->queued_ms = vxc_loop_now_ms(conn->listener->loop);
     vxc_shaker_add(conn->listener->tls.shaker, shake);
+}
+
+bool vxc_secure_is_queued(const struct vxc_conn *conn)
+{
+    return conn->shake != NULL && conn->shake->place != SHAKE_IDLE &&
+           !VXC_PLANTED(handshake_times_out_in_queue);
 }
 
 static void begin_shake(struct vxc_conn *conn)
@@ -100,7 +112,6 @@ static void begin_shake(struct vxc_conn *conn)
         return;
     }
     conn->shake->conn = conn;
-    conn->shake->is_urgent = conn->place == PLACE_DIALED;
     conn->channel = CHANNEL_SHAKING;
     take_step(conn);
 }
@@ -198,6 +209,9 @@ static void on_step(void *data, struct vxc_shake *shake)
     (void)data;
     vxc_buffer_clear(&shake->out);
     shake->steps++;
+    if (conn->waiting_since_ms != 0 && conn->waiting_since_ms <= shake->queued_ms) {
+        conn->waiting_since_ms += vxc_loop_now_ms(conn->listener->loop) - shake->queued_ms;
+    }
     if (shake->code != 0 && shake->code != VXC_EBUSY) {
         vxc_conn_abort(conn, shake->code, shake->err.text);
     } else if (!sent) {

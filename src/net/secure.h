@@ -25,4 +25,7 @@ bool vxc_secure_dial(struct vxc_conn *conn);
 void vxc_secure_end(struct vxc_listener *listener); /* no handshake goes on */
 void vxc_secure_free(struct vxc_listener *listener);
 
+/* Its handshake waits for this node. That time does not count toward the connection's timeouts. */
+bool vxc_secure_is_queued(const struct vxc_conn *conn);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/planted.h"
 #include "base/thread.h"
 
 #include <pthread.h>
@@ -14,13 +15,13 @@ struct vxc_shaker {
     struct vxc_shaker_hooks hooks;
     uv_async_t back; /* steps are done */
     pthread_t thread;
-    struct shakes urgent;  /* of the loop: these wait for the thread, … */
-    struct shakes waiting; /* … and these until none of those does */
-    unsigned working;      /* that the thread has, and those done that the loop has not seen */
+    struct shakes waiting[SHAKE_PRIORITIES]; /* of the loop */
+    unsigned working[SHAKE_PRIORITIES];      /* with the thread, or done but not seen yet */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
-    struct shakes given;
+    struct shakes given[SHAKE_PRIORITIES];
+    bool member_was_last; /* of the new handshakes */
     struct shakes done;
     bool ends;
 };
@@ -43,6 +44,19 @@ static void take_step(struct vxc_shake *shake)
     shake->used = shake->in.size - in.size;
 }
 
+static struct vxc_shake *choose(struct vxc_shaker *shaker)
+{
+    struct vxc_shake *begun = TAILQ_FIRST(&shaker->given[SHAKE_BEGUN]);
+    struct vxc_shake *member = TAILQ_FIRST(&shaker->given[SHAKE_MEMBER]);
+    struct vxc_shake *client = TAILQ_FIRST(&shaker->given[SHAKE_CLIENT]);
+
+    if (begun != NULL && !(VXC_PLANTED(handshake_queued_twice) && client != NULL)) {
+        return begun;
+    }
+    shaker->member_was_last = member != NULL && (client == NULL || !shaker->member_was_last);
+    return shaker->member_was_last ? member : client;
+}
+
 static void *run(void *data)
 {
     struct vxc_shaker *shaker = data;
@@ -51,12 +65,13 @@ static void *run(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-tls"); /* for people who look at threads */
     (void)pthread_mutex_lock(&shaker->lock);
     while (!shaker->ends) {
-        shake = TAILQ_FIRST(&shaker->given);
+        shake = choose(shaker);
         if (shake == NULL) {
             (void)pthread_cond_wait(&shaker->changed, &shaker->lock);
             continue;
         }
-        TAILQ_REMOVE(&shaker->given, shake, link);
+        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
+        shake->is_taken = true;
         (void)pthread_mutex_unlock(&shaker->lock);
         take_step(shake);
         (void)pthread_mutex_lock(&shaker->lock);
@@ -69,35 +84,43 @@ static void *run(void *data)
 
 /* ---- the loop ---- */
 
-static struct shakes *line_of(struct vxc_shaker *shaker, const struct vxc_shake *shake)
+/* Gives the thread as many steps of this priority as it may have. */
+static void give(struct vxc_shaker *shaker, enum vxc_shake_priority priority)
 {
-    return shake->is_urgent || shake->steps > 0 ? &shaker->urgent : &shaker->waiting;
-}
-
-static struct vxc_shake *first(const struct vxc_shaker *shaker)
-{
-    return TAILQ_EMPTY(&shaker->urgent) ? TAILQ_FIRST(&shaker->waiting)
-                                        : TAILQ_FIRST(&shaker->urgent);
-}
-
-/* Gives the thread what it has room for. */
-static void give(struct vxc_shaker *shaker)
-{
+    struct shakes *waiting = &shaker->waiting[priority];
     struct vxc_shake *shake;
 
-    while (shaker->working < VXC_TLS_JOBS_MAX && (shake = first(shaker)) != NULL) {
-        TAILQ_REMOVE(line_of(shaker, shake), shake, link);
+    while (shaker->working[priority] < VXC_TLS_JOBS_MAX && (shake = TAILQ_FIRST(waiting)) != NULL) {
+        TAILQ_REMOVE(waiting, shake, link);
         shake->place = SHAKE_IDLE;
         if (!shaker->hooks.on_begin(shaker->hooks.data, shake)) {
             continue;
         }
         shake->place = SHAKE_WORKS;
-        shaker->working++;
+        shaker->working[priority]++;
         (void)pthread_mutex_lock(&shaker->lock);
-        TAILQ_INSERT_TAIL(&shaker->given, shake, link);
+        shake->is_taken = false;
+        TAILQ_INSERT_TAIL(&shaker->given[priority], shake, link);
         (void)pthread_cond_signal(&shaker->changed);
         (void)pthread_mutex_unlock(&shaker->lock);
     }
+}
+
+/* Takes a step back from the thread. False: it is running or done. */
+static bool recall(struct vxc_shaker *shaker, struct vxc_shake *shake)
+{
+    (void)pthread_mutex_lock(&shaker->lock);
+    const bool is_recalled = !shake->is_taken && !VXC_PLANTED(handshake_of_closed_connection);
+
+    if (is_recalled) {
+        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
+        shaker->working[shake->priority]--;
+        if (!shaker->ends) {
+            (void)uv_async_send(&shaker->back); /* a waiting step can have its place */
+        }
+    }
+    (void)pthread_mutex_unlock(&shaker->lock);
+    return is_recalled;
 }
 
 static void on_back(uv_async_t *async)
@@ -115,7 +138,8 @@ static void on_back(uv_async_t *async)
         if (shake == NULL) {
             break;
         }
-        shaker->working--;
+        shaker->working[shake->priority]--;
+        shake->priority = SHAKE_BEGUN;
         shake->place = SHAKE_IDLE;
         if (shake->conn == NULL) {
             free_shake(shake);
@@ -123,14 +147,16 @@ static void on_back(uv_async_t *async)
             shaker->hooks.on_step(shaker->hooks.data, shake);
         }
     }
-    give(shaker);
+    for (enum vxc_shake_priority priority = 0; priority < SHAKE_PRIORITIES; priority++) {
+        give(shaker, priority);
+    }
 }
 
 void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake)
 {
     vxc_check(shake->place == SHAKE_IDLE);
     shake->place = SHAKE_WAITS;
-    TAILQ_INSERT_TAIL(line_of(shaker, shake), shake, link);
+    TAILQ_INSERT_TAIL(&shaker->waiting[shake->priority], shake, link);
     /* From the loop, never from inside the call: the connection may be closed by it. */
     (void)uv_async_send(&shaker->back);
 }
@@ -138,11 +164,11 @@ void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake)
 void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake)
 {
     shake->conn = NULL;
-    if (shake->place == SHAKE_WORKS) {
+    if (shake->place == SHAKE_WORKS && !recall(shaker, shake)) {
         return;
     }
     if (shake->place == SHAKE_WAITS) {
-        TAILQ_REMOVE(line_of(shaker, shake), shake, link);
+        TAILQ_REMOVE(&shaker->waiting[shake->priority], shake, link);
     }
     free_shake(shake);
 }
@@ -159,9 +185,10 @@ int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks, stru
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
     shaker->hooks = *hooks;
-    TAILQ_INIT(&shaker->urgent);
-    TAILQ_INIT(&shaker->waiting);
-    TAILQ_INIT(&shaker->given);
+    for (size_t i = 0; i < SHAKE_PRIORITIES; i++) {
+        TAILQ_INIT(&shaker->waiting[i]);
+        TAILQ_INIT(&shaker->given[i]);
+    }
     TAILQ_INIT(&shaker->done);
     vxc_check(pthread_mutex_init(&shaker->lock, NULL) == 0);
     vxc_check(pthread_cond_init(&shaker->changed, NULL) == 0);
@@ -207,8 +234,7 @@ static void free_all(struct shakes *list)
 void vxc_shaker_free(struct vxc_shaker *shaker)
 {
     if (shaker != NULL) {
-        free_all(&shaker->given); /* their connections have gone */
-        free_all(&shaker->done);
+        free_all(&shaker->done); /* their connections have closed */
         (void)pthread_cond_destroy(&shaker->changed);
         (void)pthread_mutex_destroy(&shaker->lock);
         vxc_free(shaker);

@@ -2,11 +2,12 @@
  *
  *     waiting ── one of VXC_TLS_JOBS_MAX is free ──→ with the thread ──→ back on the loop
  *
- * A handshake that has begun goes on before another one begins. Otherwise a client would wait
- * behind the same crowd twice, leave, and come again.
+ * Begun and outgoing handshakes go first, so that no client waits in the queue twice. New ones of
+ * members and of clients alternate. Members get no strict priority, because nobody is authenticated
+ * yet and anyone can claim to be one.
  *
- * The loop does not touch stream and buffers of a step that the thread has. Who leaves while it
- * waits is dropped unserved. Only this folder includes this. */
+ * The loop does not touch stream and buffers of a step that the thread has. A step whose connection
+ * closes is dropped unless it is running. Only this folder includes this. */
 #ifndef VXC_NET_SHAKER_H
 #define VXC_NET_SHAKER_H
 
@@ -23,14 +24,18 @@ struct vxc_shaker;
 
 enum vxc_shake_place { SHAKE_IDLE, SHAKE_WAITS, SHAKE_WORKS };
 
+enum vxc_shake_priority { SHAKE_BEGUN, SHAKE_MEMBER, SHAKE_CLIENT, SHAKE_PRIORITIES };
+
 struct vxc_shake {
     TAILQ_ENTRY(vxc_shake) link;
     enum vxc_shake_place place;
-    struct vxc_conn *conn; /* NULL: it has gone, and nobody wants to know */
-    bool is_urgent;
-    bool is_refused; /* by an alert in the clear */
-    unsigned steps;  /* that were taken … */
-    size_t size;     /* … and the bytes that they were given */
+    struct vxc_conn *conn;            /* NULL: it has gone, and nobody wants to know */
+    enum vxc_shake_priority priority; /* may change only while it is idle */
+    bool is_taken;                    /* the thread has started this step; under the lock */
+    uint64_t queued_ms;               /* when this step was added */
+    bool is_refused;                  /* by an alert in the clear */
+    unsigned steps;                   /* that were taken … */
+    size_t size;                      /* … and the bytes that they were given */
     /* the thread's while it works: */
     struct vxc_tls_stream *stream; /* NULL until the first step */
     struct vxc_buffer in;
@@ -55,8 +60,7 @@ int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks,
 void vxc_shaker_end(struct vxc_shaker *shaker);
 void vxc_shaker_free(struct vxc_shaker *shaker); /* NULL is fine */
 
-/* The next step, with what is in shake->in. What is urgent or has begun comes before what is
- * new. */
+/* The next step, with what is in shake->in. */
 void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake);
 /* The connection has gone: frees the shake, at once or when the thread gives it back. */
 void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake);

@@ -231,6 +231,7 @@ int vxc_tls_context_create_dialer(const struct vxc_tls_context *server,
     }
     dialer->ssl = server->ssl;
     dialer->side = VXC_TLS_CLIENT;
+    dialer->is_dialer = true;
     *out = dialer;
     return 0;
 }

@@ -1,4 +1,7 @@
+#define _GNU_SOURCE /* memmem */
 #include "tls/hello.h"
+
+#include <string.h>
 
 static const uint8_t refusal[] = {0x15, 0x03, 0x03, 0, 2, /* fatal: */ 2, /* version: */ 70};
 
@@ -22,6 +25,14 @@ enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes)
         return VXC_TLS_IS_UNSURE;
     }
     return bytes.data[7] == 0 && bytes.data[8] == 1 ? VXC_TLS_IS_NONE : VXC_TLS_IS_HELLO;
+}
+
+bool vxc_tls_claims_membership(struct vxc_slice hello)
+{
+    /* The type and size of the extension, and the size of the list. */
+    static const char extension[] = "\0\020\0\013\0\011" VXC_TLS_MEMBER_ALPN;
+
+    return memmem(hello.data, hello.size, extension, sizeof extension - 1) != NULL;
 }
 
 bool vxc_tls_is_alert(struct vxc_slice record)

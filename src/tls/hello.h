@@ -21,6 +21,12 @@ enum vxc_tls_beginning {
 
 enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes);
 
+/* The ALPN list in the ClientHello of a member. No server selects it. */
+#define VXC_TLS_MEMBER_ALPN "\010vxc-peer"
+
+/* Does this ClientHello contain that list? It proves nothing, and only orders the handshakes. */
+bool vxc_tls_claims_membership(struct vxc_slice hello);
+
 /* Bytes of the whole records at the front of `bytes`. */
 size_t vxc_tls_whole_records(struct vxc_slice bytes);
 

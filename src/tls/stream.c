@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/endpoint.h"
 #include "base/memory.h"
+#include "tls/hello.h"
 #include "tls/tls_internal.h"
 
 #include <openssl/err.h>
@@ -99,6 +100,13 @@ static bool expect_name(struct vxc_tls_stream *stream, const char *name)
            (!is_host_name(name) || SSL_set_tlsext_host_name(stream->ssl, stream->name) == 1);
 }
 
+static bool claim_membership(struct vxc_tls_stream *stream)
+{
+    static const unsigned char list[] = VXC_TLS_MEMBER_ALPN;
+
+    return SSL_set_alpn_protos(stream->ssl, list, sizeof list - 1) == 0;
+}
+
 int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *name,
                           struct vxc_tls_stream **out, struct vxc_error *err)
 {
@@ -114,7 +122,8 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
         stream->ssl = SSL_new(context->ssl);
         bio = BIO_new(method);
     }
-    if (bio == NULL || stream->ssl == NULL || (name != NULL && !expect_name(stream, name))) {
+    if (bio == NULL || stream->ssl == NULL || (name != NULL && !expect_name(stream, name)) ||
+        (context->is_dialer && !claim_membership(stream))) {
         BIO_free(bio);
         vxc_tls_stream_free(stream);
         ERR_clear_error();

@@ -51,6 +51,7 @@ enum { VXC_TLS_FILES = 3 }; /* ca.crt, tls.crt, tls.key */
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
+    bool is_dialer;                  /* of a member */
     char *dir;                       /* as given, for messages */
     char *absolute_dir;              /* for later checks of the files */
     struct stat seen[VXC_TLS_FILES]; /* the files as they were read; st_ino 0 = not there */
