@@ -28,8 +28,11 @@ enum {
     VXC_FEATURE_PARKING = 8,   /* the client keeps an abandoned connection open until it resumes */
     VXC_FEATURE_PROBE = 16,    /* this anonymous hello only checks the cluster id */
     VXC_FEATURE_RENEWALS = 64, /* the client accepts unrequested renewals and fragments */
-    VXC_FEATURES = VXC_FEATURE_RENEWALS | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
-                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_CLUSTER_ID = 128, /* the reply is repeated as an event when the cluster has an id */
+    VXC_FEATURE_SESSION = 256,    /* a session request follows, so the primary must be ready */
+    VXC_FEATURES = VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION |
+                   VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
+                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -58,6 +61,7 @@ struct vxc_lease {
     uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
     bool legacy;
     bool skips_replay; /* the next resume gets a resync (backlog.c) */
+    bool is_inherited; /* from an earlier primary, and not resumed since */
     bool expiring;     /* the expiry is proposed */
     /* The last check of what it owns, which a client could otherwise repeat at will. */
     struct {
@@ -178,7 +182,7 @@ struct vxc_caller {
     struct vxc_gateway *gateway;
     struct vxc_conn *conn; /* NULL once closed; the caller lives on until its proposals are back */
     uint32_t id;
-    uint64_t serial; /* increases with each connection; unlike the id, it never wraps */
+    uint64_t serial; /* orders the connections by age; see date_connection() */
     uint64_t namespace_id;
     uint8_t *namespace_name; /* owned; only while the namespace is VXC_NAMESPACE_NONE */
     uint32_t namespace_name_size;
@@ -214,6 +218,8 @@ struct vxc_caller {
     bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
     bool greeted;             /* its first frame has come */
+    bool is_dated;            /* its serial is final */
+    bool lacks_cluster_id;    /* its last hello reply had none */
     bool operates;            /* a guest that says that it is an operator */
     bool awaits_round;        /* a read waits for its round, or for a paused entry */
     bool leaving;             /* cut once nothing is owed … */
@@ -266,6 +272,7 @@ struct vxc_gateway {
     uint64_t epoch;               /* vxc_replica_epoch(), as of the last turn or role change */
     struct vxc_pending *free_requests;
     uint64_t leases_due_ms; /* next look at the leases */
+    uint64_t resumed_ms;    /* when an inherited session was last resumed */
     uint64_t last_turn_ms;
     uint64_t turn_us;      /* the clock, as it was when this turn first asked for it; 0 = not yet */
     uint64_t result_index; /* of the entry whose results come */
@@ -298,8 +305,9 @@ struct vxc_gateway {
     } backlog;
     struct {
         LIST_HEAD(, vxc_caller) callers;
-        uint32_t checksum; /* of the members, as last sent */
-        uint64_t due_ms;   /* of the next check */
+        uint32_t checksum;    /* of the members, as last sent */
+        bool owes_cluster_id; /* a caller may lack it */
+        uint64_t due_ms;      /* of the next check */
     } topology;
     struct {
         LIST_HEAD(, vxc_caller) callers;
@@ -625,6 +633,9 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
 /* ---- session.c: hello, namespaces, sessions ---- */
 
 void vxc_session_begin(struct vxc_pending *request, const struct vxc_message *message);
+bool vxc_gateway_has_cluster_id(const struct vxc_gateway *gateway);
+/* Repeats the hello reply as an event if the cluster has got its id since. */
+void vxc_session_announce_cluster_id(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */
 void vxc_session_resumed(struct vxc_pending *request);
 /* Answers any request from kind 100 up; true when instead a next stage was proposed. */

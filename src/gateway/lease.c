@@ -73,6 +73,10 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     lease->heard_ms = vxc_gateway_now_ms(caller->gateway);
     lease->closed_ms = 0;
     lease->serial_min = caller->serial;
+    if (lease->is_inherited) {
+        lease->is_inherited = false;
+        caller->gateway->resumed_ms = lease->heard_ms;
+    }
     caller->is_detached = false;
     vxc_renewal_track(caller);
     if (!lease->legacy) {
@@ -189,6 +193,7 @@ static void add_each(void *data, const struct vxc_session_view *view)
         lease->heard_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
         lease->expiring = false;
+        lease->is_inherited = true;
         lease->serial_min = g->next_serial;
     }
 }
@@ -243,6 +248,17 @@ static uint64_t lease_end_ms(const struct vxc_lease *lease)
     return lease->closed_ms != 0 && closed_ms < silent_ms ? closed_ms : silent_ms;
 }
 
+/* While other inherited sessions are being resumed, its client may be in the queue of handshakes.
+ * Each session extends the wait once, and only with its secret. */
+static uint64_t postponed_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
+{
+    if (!lease->is_inherited || VXC_PLANTED(lease_expiry_not_postponed)) {
+        return 0;
+    }
+    return vxc_min_u64(g->resumed_ms + lease->timeout_ms / 2,
+                       lease->heard_ms + lease->timeout_ms + VXC_LEASE_POSTPONE_MS_MAX);
+}
+
 /* Its connection is not read meanwhile, because a response would renew the lease in the client. */
 static void set_expiring(struct vxc_lease *lease, bool expiring)
 {
@@ -289,7 +305,7 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
 
     HASH_ITER(by_session, g->leases, lease, other)
     {
-        uint64_t end_ms = lease_end_ms(lease);
+        uint64_t end_ms = vxc_max_u64(lease_end_ms(lease), postponed_ms(g, lease));
 
         if (lease->expiring) {
             continue;
@@ -322,6 +338,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
             lease->contact_ms += gap_ms;
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }
+        g->resumed_ms = vxc_min_u64(g->resumed_ms + gap_ms, now_ms);
         vxc_logger_event(g->options.logger, VXC_LOGGED_LOOP_GAP,
                          "ms=%llu; added to every session lease", (unsigned long long)gap_ms);
     }

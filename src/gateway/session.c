@@ -12,8 +12,25 @@
 
 enum { SECRET_SIZE = 16 };
 
+bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
+{
+    return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
+}
+
+/* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello that
+ * is answered as the primary. A client resumes only after that reply, so it had not abandoned the
+ * connection by then. A later hello proves nothing: it may have been delayed with the resume. */
+static void date_connection(struct vxc_caller *caller)
+{
+    if ((!caller->is_dated || VXC_PLANTED(lease_dated_by_any_hello)) &&
+        !VXC_PLANTED(lease_kept_connection_refused)) {
+        caller->is_dated = true;
+        caller->serial = caller->gateway->next_serial++;
+    }
+}
+
 /* Also of a node whose state is being repaired, which knows no more than who it is. */
-static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
+static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
 {
     static const uint8_t no_cluster[16];
     struct vxc_gateway *g = caller->gateway;
@@ -32,8 +49,9 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
     m.hello_reply.primary = vxc_gateway_serves(g) == 0;
     /* A client that stayed without learning the cluster id could not verify the other members, and
-     * so could never fail over to them. */
-    if (m.hello_reply.primary && !vxc_fsm_bootstrapped(g->options.fsm)) {
+     * so could never fail over to them. One whose resume came too early would have to reconnect. */
+    if (m.hello_reply.primary && (!vxc_gateway_has_cluster_id(g) ||
+                                  (!g->leading && (caller->features & VXC_FEATURE_SESSION) != 0))) {
         m.hello_reply.primary = false;
     } else {
         m.hello_reply.primary_address = vxc_membership_address(g, status.primary_id);
@@ -44,13 +62,31 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     m.hello_reply.levels = caller->levels.may;
     m.hello_reply.epoch = caller->epoch = g->epoch;
     m.hello_reply.site = vxc_slice_of_string(vxc_site_of(g, g->options.node_id));
-    vxc_reply_message(caller, request_id, 0, &m);
+    m.hello_reply.term = status.term;
+    if (m.hello_reply.primary) {
+        date_connection(caller);
+    }
+    caller->lacks_cluster_id =
+        !vxc_gateway_has_cluster_id(g) && (caller->features & VXC_FEATURE_CLUSTER_ID) != 0;
+    if (caller->lacks_cluster_id) {
+        vxc_topology_subscribe(caller);
+        g->topology.owes_cluster_id = true;
+    }
+    vxc_reply_message(caller, request_id, flags, &m);
+}
+
+void vxc_session_announce_cluster_id(struct vxc_caller *caller)
+{
+    if (caller->lacks_cluster_id && vxc_gateway_has_cluster_id(caller->gateway) &&
+        !VXC_PLANTED(cluster_id_not_announced)) {
+        answer_hello(caller, 0, VXC_FRAME_EVENT);
+    }
 }
 
 static void answer_namespace(struct vxc_caller *caller, const struct vxc_pending *r, uint64_t index)
 {
     if (r->kind == VXC_KIND_HELLO) {
-        answer_hello(caller, r->request_id);
+        answer_hello(caller, r->request_id, 0);
     } else {
         struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
         m.done_reply.index = vxc_caller_limit_index(caller, index);

@@ -1,4 +1,4 @@
-/* Sends the member list to clients when it changes.
+/* Sends the member list to clients when it changes, and the cluster id when there is one.
  *
  * A client that makes only blocking calls cannot poll while it is idle. The event waits in its
  * socket, so it still learns of a new site if this node is lost before the next call. */
@@ -53,13 +53,16 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     }
     g->topology.due_ms = now_ms + CHECK_MS;
     checksum = checksum_of_members(g);
-    if (checksum == g->topology.checksum) {
+    if (g->topology.owes_cluster_id && vxc_gateway_has_cluster_id(g)) {
+        g->topology.owes_cluster_id = false;
+    } else if (checksum == g->topology.checksum) {
         return;
     }
     g->topology.checksum = checksum;
     for (struct vxc_caller *c = LIST_FIRST(&g->topology.callers); c != NULL; c = next) {
         next = LIST_NEXT(c, of_topology);
         if (!c->is_outdated && c->refusal == NULL) {
+            vxc_session_announce_cluster_id(c);
             vxc_membership_list(c, 0, VXC_FRAME_EVENT);
         }
     }
