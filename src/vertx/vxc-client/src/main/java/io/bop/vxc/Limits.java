@@ -45,6 +45,18 @@ public final class Limits {
     public static final int ATTEMPT_CAP_MS_MIN = 1000;
     /** Maximum number of parked connections: twice as many as a silent server causes within a session timeout. */
     public static final int PARKED_MAX = 8;
+    /** Maximum number of connections kept during the search for the primary: seven members and a load balancer. */
+    public static final int KEPT_MAX = 8;
+    /** Age at which a kept connection is replaced. For a load balancer it starts at an election timeout. */
+    public static final int KEPT_MS_MIN = 500;
+    public static final int KEPT_MS_MAX = 30_000;
+    /**
+     * Time without a pong until the path to the primary is tested with a TCP connection, and the timeout of that
+     * connection: more than a WAN round trip and a retransmission.
+     */
+    public static final int PATH_CHECK_MS = 500;
+    /** Time without such tests after one has failed, so that a congested link costs few reconnections. */
+    public static final int PATH_CHECK_PAUSE_MS = 30_000;
     /** Checks for a closed socket per grace period. A close counts from the previous check, which costs this share. */
     public static final int CHECKS_PER_GRACE = 10;
 
@@ -111,6 +123,8 @@ public final class Limits {
      */
     public static final int GREET_MS = 500;
     public static final int GREET_MS_MAX = 8000;
+    /** Time for a step of a TLS handshake that is in a node's queue: the work for a thousand clients. */
+    public static final int GREET_QUEUE_MS = 2000;
     /**
      * If there are other endpoints, a server that has not responded to a call for {@code ASK_MS} is pinged, and it is
      * abandoned {@code SILENCE_MS} after the ping. The latter doubles each time the same node is abandoned.

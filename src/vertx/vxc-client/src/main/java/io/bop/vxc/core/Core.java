@@ -55,6 +55,7 @@ public final class Core {
     private int handshakeId; // of the outstanding hello or session request
     private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
     private Output.Receipt sessionRequest; // of the outstanding open or resume, or null
+    private boolean keepable; // see mayKeep()
     private int graceId; // of the latest request that changes the grace period; 0 = none
     private int membersId; // of the outstanding request for the member list; 0 = none
     private Output.Receipt membersRequest;
@@ -115,6 +116,10 @@ public final class Core {
         handshake.check = check;
     }
 
+    public void setReachability(Reachability reachability) {
+        handshake.reachability = reachability;
+    }
+
     /** Replaces "no primary" in failures; see {@link Router#unreachablePrimary}. */
     public void setUnreachablePrimary(String description) {
         search.setUnreachablePrimary(description);
@@ -158,12 +163,26 @@ public final class Core {
     }
 
     private void sendHello() {
-        handshakeId = out.request(handshake.request());
+        handshakeId = out.request(handshake.request(session.isWanted()));
+    }
+
+    /**
+     * Returns whether the connection has ended with a hello that a follower answered, and nothing is in flight. The
+     * driver may then keep it, and later pass it to {@link #connected} like a new one.
+     */
+    public boolean mayKeep() {
+        return keepable;
+    }
+
+    /** Returns false if dropping the connection now would leave the outcome of a write unknown. */
+    public boolean mayLeave() {
+        return requests.survivesDisconnect();
     }
 
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     public void disconnected(String reason, long nowMs) {
         sessionRequest = null;
+        keepable = false;
         refusals.disconnected();
         search.disconnected(reason);
         if (phase == Phase.DOWN) {
@@ -324,7 +343,11 @@ public final class Core {
         ByteBuffer bytes = in.beginReading();
         Frame frame;
         while (phase != Phase.DOWN && (frame = Frame.decode(bytes)) != null) {
-            take(frame, nowMs);
+            try {
+                take(frame, nowMs);
+            } finally {
+                keepable &= !bytes.hasRemaining();
+            }
         }
         in.endReading();
         submitCleanups(nowMs);
@@ -531,6 +554,8 @@ public final class Core {
         }
         if (event && m.kind == Kind.PAGE_REPLY) {
             takeMembers(m);
+        } else if (event && m.kind == Kind.HELLO_REPLY) {
+            takeClusterId(m, nowMs);
         } else if (event) {
             events.take(m, nowMs);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
@@ -549,7 +574,7 @@ public final class Core {
             handshake.authenticated = true;
             takeMembers(m);
             if (phase == Phase.HELLO) { // the list was all that this node could offer
-                throw search.redirected(primaryAddress());
+                throw redirected();
             }
         } else {
             takeReply(frame, m, nowMs);
@@ -575,13 +600,26 @@ public final class Core {
         }
         if (!server().isPrimary() && needsPrimary()) {
             if (!search.needsMembers()) {
-                throw search.redirected(primaryAddress());
+                throw redirected();
             }
             askMembers(nowMs); // there may never be a primary among the known addresses again
         } else if (session.isWanted()) {
             beginSession(nowMs);
         } else {
             becomeReady(nowMs);
+        }
+    }
+
+    private VxcException redirected() {
+        keepable = sessionRequest == null;
+        return search.redirected(primaryAddress());
+    }
+
+    /** The node repeats its hello reply when the cluster gets its id. In other phases, a real reply will follow. */
+    private void takeClusterId(Message m, long nowMs) {
+        if (mayWrite()) {
+            search.greeted(handshake.accept(m), m.text("primary_address"));
+            askMembers(nowMs);
         }
     }
 

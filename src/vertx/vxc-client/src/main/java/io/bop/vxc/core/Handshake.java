@@ -7,6 +7,7 @@ import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 
 /**
  * The hello exchange of a connection.
@@ -20,7 +21,11 @@ final class Handshake {
     private static final long FEATURE_TOPOLOGY = 4; // the node sends the member list as an event when it changes
     private static final long FEATURE_PARKING = 8; // the client keeps a connection open until its session has another
     private static final long FEATURE_PROBE = 16; // the hello only checks the cluster id, so it is not audited
+    private static final long FEATURE_CLUSTER_ID = 128; // the reply is repeated as an event when the cluster has an id
+    private static final long FEATURE_SESSION = 256; // a session request follows, so the primary must be ready
     private static final byte[] NONE = new byte[0];
+
+    private static long processId; // not set in the initializer, which may run when a native image is built
 
     private final byte[] clientName;
     private final byte[] namespace;
@@ -30,6 +35,7 @@ final class Handshake {
     boolean authenticated; // confirmed by the reply or, by servers of version 0.1, by a later one
     boolean deltaEvents;
     long maxStalenessMs;
+    Reachability reachability = new Reachability();
     ClusterCheck check; // null: any cluster is accepted
 
     Handshake(String clientName, byte[] namespace) {
@@ -43,7 +49,15 @@ final class Handshake {
         namespace = other.namespace;
         deltaEvents = other.deltaEvents;
         maxStalenessMs = other.maxStalenessMs;
+        reachability = other.reachability;
         this.check = check;
+    }
+
+    private static synchronized long processId() {
+        if (processId == 0) {
+            processId = new SecureRandom().nextLong();
+        }
+        return processId;
     }
 
     void begin(byte[] token) {
@@ -51,11 +65,13 @@ final class Handshake {
         anonymous = check != null && check.isLearned() && (namespace.length > 0 || token.length > 0);
     }
 
-    Message request() {
+    Message request(boolean forSession) {
         long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
+        features |= FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0);
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
-                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs, 0L, 0L);
+                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
+                anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());
     }
 
     /**
@@ -75,6 +91,7 @@ final class Handshake {
             check.verify(reply.bytes("cluster_id"), reply.number("epoch"));
             provisional = !reply.truth("primary") && !ClusterCheck.isIdentified(reply.bytes("cluster_id"));
         }
+        reachability.named(reply.text("primary_address"), reply.number("term"));
         if (anonymous) {
             anonymous = false;
             return null;

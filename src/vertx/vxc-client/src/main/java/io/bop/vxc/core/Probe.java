@@ -25,10 +25,10 @@ public final class Probe {
     }
 
     /** Returns the next hello to send. */
-    public ByteBuffer request() {
+    public ByteBuffer request(boolean forSession) {
         reply = null;
         anonymous = handshake.anonymous;
-        return Frame.encode(Frame.REQUEST, Kind.HELLO.number, REQUEST_ID, handshake.request().encode());
+        return Frame.encode(Frame.REQUEST, Kind.HELLO.number, REQUEST_ID, handshake.request(forSession).encode());
     }
 
     /** Returns the buffer for incoming bytes. Call {@link #received} after filling it. */

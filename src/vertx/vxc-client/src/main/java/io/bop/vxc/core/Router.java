@@ -54,6 +54,7 @@ public final class Router implements ClusterCheck {
     private final boolean fixed;
     private final Random random;
     private final Redirect redirect = new Redirect();
+    private final Reachability reachability = new Reachability();
     private final ClusterMemory memory;
     private byte[] clusterId = new byte[16];
     private volatile AtomicLong epoch = new AtomicLong(); // the highest seen in that cluster
@@ -173,6 +174,30 @@ public final class Router implements ClusterCheck {
         return places.size() > 1;
     }
 
+    /**
+     * Returns whether a connection to the current endpoint may be kept for the next attempt. Behind a load balancer,
+     * only a new one can lead to another node. It is needed at once if there is a primary, and otherwise at growing
+     * intervals, in case this node is partitioned.
+     *
+     * @param primary the address that the node has named, or ""
+     */
+    public boolean mayKeep(String primary, long openedMs, long nowMs) {
+        long ageMs = nowMs - openedMs;
+        long searchedMs = searchBeganMs == NEVER ? 0 : Math.max(openedMs - searchBeganMs, 0);
+        return ageMs < Limits.KEPT_MS_MAX && (reachability.direct || namesOtherEndpoint(primary)
+                || primary.isEmpty() && (givenCount > 1 || ageMs < Limits.KEPT_MS_MIN + 4 * searchedMs));
+    }
+
+    /** Whether this is the address of a configured endpoint other than the current one. */
+    private boolean namesOtherEndpoint(String address) {
+        Place named = find(Endpoint.parseOne(address));
+        return named != null && named != at && places.indexOf(named) < givenCount;
+    }
+
+    public Reachability reachability() {
+        return reachability;
+    }
+
     /** Whether a member list has been received. */
     public boolean knowsMembers() {
         return knowsMembers;
@@ -250,10 +275,12 @@ public final class Router implements ClusterCheck {
             epoch = memory.epochOf(reported);
             redirect.clear();
             outdated = "";
+            reachability.clusterChanged();
             knowsMembers = false;
             spansSites = false;
         }
         verifyEpoch(endpoint, reportedEpoch);
+        reachability.direct |= learned;
         memory.raise(epoch, Math.max(reportedEpoch, 1));
     }
 
@@ -381,6 +408,7 @@ public final class Router implements ClusterCheck {
 
     /** The node there is not the primary. */
     void refused(long nowMs, String primary) {
+        reachability.direct |= namesOtherEndpoint(primary);
         postponed(nowMs);
         Endpoint named = Endpoint.parseOne(primary);
         Place place = named == null ? null : findOrAdd(named);
@@ -408,6 +436,7 @@ public final class Router implements ClusterCheck {
                 members.add(endpoint);
             }
         }
+        reachability.direct |= members.contains(at.endpoint);
         long added = members.stream().filter(member -> find(member) == null).count();
         for (int i = places.size() - 1; i >= givenCount; i--) {
             boolean replace = fromPrimary || places.size() - givenCount + added > Limits.LEARNED_MAX;

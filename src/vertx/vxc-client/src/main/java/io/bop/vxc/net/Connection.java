@@ -25,13 +25,15 @@ import java.util.function.ObjIntConsumer;
 public final class Connection {
     private final Core core;
     private final Router router;
-    private final Transport transport;
     private final Resolver resolver;
     private final Executor executor; // of the thread that drives
     private final Probes probes;
     private final ParkedLinks parked;
+    private final KeptLinks kept;
+    private final PathCheck pathCheck;
 
     private Link link; // null while there is none
+    private KeptLinks.Entry entry; // of that link
     private boolean resolving;
     private boolean delegated; // this attempt waits for the probe that has a connection to the same endpoint
     private long probeFromMs = Long.MAX_VALUE; // when the probes start unless a connection is ready by then
@@ -56,12 +58,14 @@ public final class Connection {
     public Connection(Core core, Router router, Transport transport, Resolver resolver, Executor executor) {
         this.core = core;
         this.router = router;
-        this.transport = transport;
         this.resolver = resolver;
         this.executor = executor;
-        probes = new Probes(core, router, transport, resolver, executor);
+        kept = new KeptLinks(transport);
+        pathCheck = new PathCheck(core, router, transport);
+        probes = new Probes(core, router, kept, resolver, executor);
         parked = new ParkedLinks(core);
         core.setClusterCheck(router);
+        core.setReachability(router.reachability());
         updateCore();
     }
 
@@ -106,6 +110,12 @@ public final class Connection {
         } catch (VxcException e) {
             drop(e, nowMs);
         }
+        if (isOpen() && pathCheck.turn(entry.address, nowMs)) {
+            dropUnreachable(VxcError.ETIMEOUT, "the server has not responded, and accepts no new connection", nowMs);
+        }
+        if (core.isGreeted() || core.isDenied()) {
+            kept.closeAll();
+        }
         if (isOpen()) {
             write(nowMs);
         }
@@ -119,14 +129,15 @@ public final class Connection {
         }
         long nextMs = isOpen() ? core.dueMs() : Math.min(core.dueMs(), dueMs);
         nextMs = Math.min(nextMs, isProbing() ? Math.min(probes.dueMs(), probeUntilMs) : probeStartMs());
-        nextMs = Math.min(nextMs, parked.dueMs());
+        nextMs = Math.min(nextMs, Math.min(parked.dueMs(), pathCheck.dueMs()));
         return core.isDenied() ? Math.min(nextMs, pollMs) : nextMs;
     }
 
-    /** Passes the link of each probe and each parked link, with the selection operations to wait for. */
+    /** Passes the link of each probe and each parked or kept link, with the selection operations to wait for. */
     public void forEachOtherLink(ObjIntConsumer<Link> action) {
         probes.forEachLink(action);
         parked.forEachLink(action);
+        kept.forEachLink(action);
     }
 
     /** Returns the link to wait on, or {@code null} while there is no connection. */
@@ -244,6 +255,7 @@ public final class Connection {
         abandon(router.place() + ": another member responded first", target.endpoint, nowMs);
         Probe probe = target.probe;
         revision = target.revision;
+        entry = target.entry;
         link = target.release(nowMs);
         try {
             established(true);
@@ -345,7 +357,7 @@ public final class Connection {
 
     private void finishResolve(long nowMs) {
         if (failure != null) {
-            drop(VxcError.ECLOSED, failure, nowMs);
+            dropUnreachable(VxcError.ECLOSED, failure, nowMs);
         } else if (nowMs >= dueMs) {
             namesAreSilent = true;
             drop(VxcError.ECLOSED, "timed out resolving the host name", nowMs);
@@ -365,9 +377,11 @@ public final class Connection {
         }
         dueMs = nowMs + router.connectMs(left == 0);
         try {
-            link = transport.open(new InetSocketAddress(address, place.port), place.host);
+            entry = kept.open(place, new InetSocketAddress(address, place.port), revision, nowMs);
+            link = entry.link;
             connecting = true;
-            greeting = false;
+            greeting = entry.encrypted;
+            dueMs = greeting ? nowMs + Math.min(router.greetMs(left == 0), Limits.GREET_QUEUE_MS) : dueMs;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             leaveAddress(VxcError.ECLOSED, reason(e), nowMs);
         }
@@ -375,7 +389,7 @@ public final class Connection {
 
     private void finishConnect(long nowMs) {
         try {
-            if (link.finishConnect()) {
+            if (entry.finishConnect()) {
                 established(addresses.length == 1);
                 sayHello(nowMs);
             } else if (!greeting && link.isGreeting()) {
@@ -398,7 +412,10 @@ public final class Connection {
         left = 0;
         lookups.clear(); // too old by the time they are of use again
         localAddress = link.localAddress();
-        core.setHelloMs(router.helloMs(onlyAddress));
+        router.reachability().attempted(router.place(), true);
+        // The node has yet to finish its side of a TLS handshake.
+        long handshakeMs = entry.encrypted ? Math.max(router.greetMs(onlyAddress), Limits.GREET_QUEUE_MS) : 0;
+        core.setHelloMs(Math.max(router.helloMs(onlyAddress), handshakeMs));
     }
 
     private void sayHello(long nowMs) {
@@ -425,6 +442,10 @@ public final class Connection {
 
     /** It did not do: the next one is tried in the next turn, or the next place when it is its time. */
     private void leaveAddress(VxcError why, String text, long nowMs) {
+        router.reachability().attempted(router.place(), link != null && entry.isAccepted());
+        if (why == VxcError.ETIMEOUT && greeting) {
+            keepLink("", nowMs);
+        }
         if (left == 0) {
             drop(why, text, nowMs);
         } else {
@@ -481,6 +502,7 @@ public final class Connection {
                 if (sent <= 0) {
                     break;
                 }
+                entry.sentBytes += sent;
                 core.sent(sent, nowMs);
             }
             link.flush();
@@ -508,6 +530,9 @@ public final class Connection {
         }
         // A node that accepts the connection may be overloaded, and probes would add to the cluster's load.
         boolean unreachable = why == VxcError.ETIMEOUT && connecting && !greeting;
+        if (core.mayKeep()) {
+            keepLink(primary, nowMs);
+        }
         closeLink(why == VxcError.ETIMEOUT);
         endAttempt();
         if (core.isDeniedByPrimary() && !slotFreed) {
@@ -538,6 +563,17 @@ public final class Connection {
         drop(why.error(), isDenial(why.error()) ? why.text() : why.getMessage(), nowMs);
     }
 
+    private void dropUnreachable(VxcError why, String text, long nowMs) {
+        router.reachability().attempted(router.place(), false);
+        drop(why, text, nowMs);
+    }
+
+    private void keepLink(String primary, long nowMs) {
+        if (router.mayKeep(primary, entry.openedMs, nowMs) && kept.add(entry)) {
+            link = null;
+        }
+    }
+
     /** Closes the connection permanently. */
     public void close() {
         close(link, false);
@@ -545,6 +581,7 @@ public final class Connection {
         endAttempt();
         probes.stop();
         parked.closeAll();
+        kept.closeAll();
     }
 
     private void endAttempt() {
@@ -557,7 +594,9 @@ public final class Connection {
 
     private void closeLink(boolean silent) {
         Link open = link;
+        pathCheck.stop();
         link = null;
+        entry = null;
         connecting = false;
         if (open != null && core.mustPark()) {
             parked.add(open);

@@ -32,6 +32,7 @@ final class Probes {
     final class Target {
         final Endpoint endpoint;
         Link link; // null unless connecting or connected
+        KeptLinks.Entry entry; // of the current or last link
         Probe probe; // null unless connected
         long revision; // of the credentials in use
         boolean answered; // in this turn
@@ -52,14 +53,17 @@ final class Probes {
                 if (link == null) {
                     open(nowMs);
                 }
-                if (link != null && probe == null && link.finishConnect()) {
+                if (link != null && probe == null && entry.finishConnect()) {
+                    router.reachability().attempted(endpoint, true);
                     probe = core.newProbe(router.checkOf(endpoint), Connection.token(credentials, link));
                     dueMs = nowMs;
                 }
                 if (probe != null) {
                     exchange(nowMs);
                 } else if (link != null && link.isGreeting()) {
-                    dueMs = tlsDueMs;
+                    router.reachability().attempted(endpoint, true);
+                    dueMs = router.mayKeep("", entry.openedMs, nowMs) ? Math.max(tlsDueMs, nowMs + Limits.GREET_MS)
+                            : tlsDueMs;
                 }
                 if (link != null && nowMs >= dueMs) {
                     throw VxcException.failed(VxcError.ETIMEOUT, "the server is not responding");
@@ -90,17 +94,19 @@ final class Probes {
             long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << Math.min(failures, 4), Limits.GREET_MS_MAX);
             tlsDueMs = nowMs + timeoutMs;
             dueMs = nowMs + Math.min(timeoutMs, core.attemptCapMs());
-            link = transport.open(new InetSocketAddress(found[failures % found.length], endpoint.port), endpoint.host);
+            InetSocketAddress address = new InetSocketAddress(found[failures % found.length], endpoint.port);
+            entry = kept.open(endpoint, address, revision, nowMs);
+            link = entry.link;
         }
 
         private void exchange(long nowMs) throws IOException {
             if (!waiting && nowMs >= dueMs) {
-                output = new ByteBuffer[] {probe.request()};
+                output = new ByteBuffer[] {probe.request(core.hasSession())};
                 waiting = true;
                 dueMs = nowMs + Math.min(Limits.CONNECT_MS_ALONE, core.attemptCapMs());
             }
             if (hasOutput()) {
-                link.write(output);
+                entry.sentBytes += link.write(output);
             }
             link.flush();
             int size = link.read(probe.space());
@@ -119,6 +125,7 @@ final class Probes {
         }
 
         private void fail(VxcException why, long nowMs) {
+            router.reachability().attempted(endpoint, link != null && entry.isAccepted());
             Connection.close(release(nowMs), why.error() == VxcError.ETIMEOUT);
             failure = why;
         }
@@ -138,17 +145,17 @@ final class Probes {
 
     private final Core core;
     private final Router router;
-    private final Transport transport;
+    private final KeptLinks kept;
     private final Resolver resolver;
     private final Executor executor;
     private final Map<Endpoint, Target> targets = new LinkedHashMap<>();
     private Credentials credentials = Credentials.NONE;
     private long dueMs = Long.MAX_VALUE;
 
-    Probes(Core core, Router router, Transport transport, Resolver resolver, Executor executor) {
+    Probes(Core core, Router router, KeptLinks kept, Resolver resolver, Executor executor) {
         this.core = core;
         this.router = router;
-        this.transport = transport;
+        this.kept = kept;
         this.resolver = resolver;
         this.executor = executor;
     }

@@ -45,6 +45,7 @@ final class SimulatedSites {
     final List<Client> clients = new ArrayList<>();
     final Set<Long> sessions = new HashSet<>();
     Node primary;
+    long term = 1;
     long nowMs = 1_000_000;
     private final List<Wire> wires = new ArrayList<>();
     private long lastSession;
@@ -62,7 +63,10 @@ final class SimulatedSites {
         boolean blackholed;
         boolean overloaded; // accepts connections, but does not read from them
         boolean claimsPrimary; // although it was deposed
+        boolean partitioned; // knows no primary
+        boolean queuesHandshakes; // accepts connections, but does not complete their TLS handshakes
         int connections;
+        long reportedTerm; // in the last hello
 
         Node(String site, long delayMs) {
             this.site = site;
@@ -81,7 +85,12 @@ final class SimulatedSites {
             byte[] id = new byte[16];
             id[0] = (byte) cluster;
             return new Message(Kind.HELLO_REPLY, 1L, 0L, (long) port, id, 1L, NONE, isPrimary(),
-                    bytes(primary == null ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch, bytes(site), 1L);
+                    bytes(primary == null || partitioned ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch,
+                    bytes(site), term);
+        }
+
+        void announceClusterId() {
+            wires.stream().filter(wire -> wire.node == this).forEach(wire -> wire.send(Frame.EVENT, 0, hello()));
         }
 
         void announceMembers() {
@@ -189,6 +198,7 @@ final class SimulatedSites {
             if (m.kind == Kind.HELLO) {
                 maxStalenessMs = node.epoch == 0 ? 0 : m.number("max_staleness_ms");
                 epoch = node.epoch;
+                node.reportedTerm = m.number("unreachable_term");
                 return node.hello();
             }
             if (epoch != node.epoch) {
@@ -231,11 +241,16 @@ final class SimulatedSites {
 
         @Override
         public boolean finishConnect() throws IOException {
-            established = isSelected();
+            established = isSelected() && !node.queuesHandshakes;
             if (established && node.refusing) {
                 throw new ConnectException("Connection refused");
             }
             return established;
+        }
+
+        @Override
+        public boolean isGreeting() {
+            return !established && node.queuesHandshakes;
         }
 
         @Override
