@@ -670,6 +670,7 @@ int vxc_client_wait(struct vxc_client *client, int64_t timeout_ms);
  * call dispatch, which never blocks. The descriptor and events may change after each dispatch or
  * blocking call; with descriptor -1, wait only for the timeout. Dispatch also sends submitted
  * requests, so call it after submitting. A submit from another thread does not wake the loop.
+ * A previous descriptor may still be open, and may be returned again later.
  * VXC_EINVAL as for vxc_client_wait(). */
 int vxc_client_fd(struct vxc_client *client);
 short vxc_client_poll_events(struct vxc_client *client);  /* POLLIN, POLLOUT */

@@ -126,6 +126,7 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .client_name = options->client_name == NULL ? "libvxc" : options->client_name,
         .ping_interval_ms = options->ping_interval_ms,
         .close_grace_ms = VXC_CLIENT_CLOSE_GRACE_MS,
+        .process_id = vxc_identity_process_id(client->clock),
         .data = client,
         .on_notice = on_notice,
         .at_once = on_call_reply,
@@ -167,7 +168,7 @@ static int create(const struct vxc_client_options *options, const struct vxc_cli
     if (client == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
-    client->fd = -1;
+    client->fd = client->path_check.fd = -1;
     client->is_scout = parent != NULL;
     client->clock = vxc_clock_system();
     client->timeout_ms = options->timeout_ms;
@@ -367,6 +368,7 @@ void vxc_client_free(struct vxc_client *client)
     unlock(client);
     vxc_socket_close(client);
     vxc_parking_close(client);
+    vxc_kept_close(client);
     vxc_tunnel_free(client);
     vxc_free(client->token_path);
     vxc_driver_deinit(client);
@@ -379,6 +381,7 @@ void vxc_client_abandon(struct vxc_client *client)
     /* The lock may be held by a thread that this process does not have. */
     vxc_socket_close(client); /* the parent goes on with it */
     vxc_parking_close(client);
+    vxc_kept_close(client);
     vxc_scouts_abandon(client);
     (void)close(client->wake_fd);
     vxc_tunnel_free(client);

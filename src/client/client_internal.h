@@ -63,6 +63,30 @@ struct vxc_parking {
     uint64_t checked_ms;            /* when all were last seen open */
 };
 
+/* A connection that waits for the next attempt at its address (kept.c). */
+struct vxc_kept_connection {
+    struct vxc_endpoint endpoint;
+    union vxc_address address;
+    int fd;                        /* owned */
+    struct vxc_tls_stream *stream; /* owned; NULL = plaintext */
+    bool in_handshake;
+    uint64_t opened_ms;
+    uint64_t sent_bytes;
+    uint64_t credentials_stamp;
+};
+
+struct vxc_kept {
+    size_t count;
+    struct vxc_kept_connection list[VXC_CLIENT_KEPT_MAX];
+};
+
+/* The test of the network path to a silent primary (path_check.c). */
+struct vxc_path_check {
+    int fd;             /* owned; -1 = no test is running */
+    uint64_t silent_ms; /* the start of the silence that was tested last */
+    uint64_t due_ms;    /* the end of the test, or else the earliest start of the next one */
+};
+
 struct vxc_client {
     struct vxc_core *core;
     const struct vxc_clock *clock;
@@ -103,6 +127,9 @@ struct vxc_client {
     struct vxc_addresses addresses; /* of the place … */
     size_t addresses_left;          /* … and how many of them are still to be tried, … */
     size_t address_at;              /* … beginning with this one */
+    union vxc_address address;      /* of the connection, … */
+    uint64_t opened_ms;             /* … and when it was opened */
+    uint64_t kept_bytes;            /* sent on it before it was kept */
     uint64_t looked_ms;             /* when the connection was last seen open */
     bool reached;
     bool found_other_cluster; /* at an endpoint of a pinned client */
@@ -116,6 +143,8 @@ struct vxc_client {
     uint8_t *read_buffer;
     struct vxc_scouts scouts;
     struct vxc_parking parking;
+    struct vxc_kept kept;
+    struct vxc_path_check path_check;
 
     struct {
         char *dir;  /* NULL = clear text */
@@ -123,7 +152,7 @@ struct vxc_client {
         struct vxc_tls_context *context;
         struct vxc_tls_stream *stream; /* of the connection */
         bool shaking;                  /* it is connecting, and the socket is there already */
-        unsigned slow;                 /* handshakes in a row that had no answer in time */
+        unsigned slow;                 /* handshakes abandoned since a connection was ready */
         uint8_t *read_buffer;          /* VXC_CLIENT_READ_SIZE bytes as they arrive */
         struct vxc_buffer out;         /* bytes as they leave … */
         size_t sent;                   /* … and how many have left */
@@ -152,6 +181,7 @@ static inline uint64_t vxc_client_now_ms(const struct vxc_client *client)
 
 /* ---- identity.c; the lock is held ---- */
 
+uint64_t vxc_identity_process_id(const struct vxc_clock *clock);
 int vxc_identity_set(struct vxc_client *client, const char *file); /* VXC_ENOMEM */
 int vxc_identity_set_environment(struct vxc_client *client);
 /* Before a connection attempt: gives the core the token. VXC_EINVAL, VXC_ENOMEM. */
@@ -206,6 +236,22 @@ uint64_t vxc_parking_due_ms(const struct vxc_client *client); /* UINT64_MAX = ne
  * call it. */
 void vxc_parking_check(struct vxc_client *client);
 void vxc_parking_close(struct vxc_client *client); /* all, without reporting it */
+
+/* ---- kept.c; the lock is held ---- */
+
+/* Call it before the connection is dropped with this code. True: it has taken over client->fd and
+ * the TLS stream. */
+bool vxc_kept_add(struct vxc_client *client, int why);
+/* Makes a kept connection to client->address the current one. False: there is none. */
+bool vxc_kept_take(struct vxc_client *client);
+void vxc_kept_close(struct vxc_client *client); /* all */
+
+/* ---- path_check.c; the lock is held ---- */
+
+/* Starts and ends the test. True: the primary is unreachable, and the connection must be dropped. */
+bool vxc_path_check_turn(struct vxc_client *client);
+uint64_t vxc_path_check_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+void vxc_path_check_stop(struct vxc_client *client);
 
 /* ---- socket.c; the lock is held ---- */
 

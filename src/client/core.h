@@ -46,6 +46,7 @@ struct vxc_core_options {
     uint64_t ping_interval_ms;
     uint32_t close_grace_ms; /* see vxc_core_set_close_grace() */
     uint32_t random_seed;    /* spreads the retries of many clients */
+    uint64_t process_id;     /* the same for all clients of a process; 0 = unknown */
     void *data;
     void (*on_notice)(void *data, const struct vxc_notice *notice);
     vxc_reply_cb at_once; /* of requests whose thread waits: never held */
@@ -81,6 +82,15 @@ bool vxc_core_keeps_parked(const struct vxc_core *core);
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
 /* A connection that had to be parked was closed, by either side, at closed_ms or later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
+/* True if the connection has carried only hellos, all answered by a node that is not the primary.
+ * The driver may then keep it, and later pass it to vxc_core_on_connected() like a new one. */
+bool vxc_core_may_keep(const struct vxc_core *core);
+/* Renewals refer to positions in the stream, so the count must continue on a kept connection. Set it
+ * directly after vxc_core_on_connected(). */
+uint64_t vxc_core_sent_bytes(const struct vxc_core *core);
+void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes);
+/* False if dropping the connection now would leave the outcome of a write unknown. */
+bool vxc_core_may_leave(const struct vxc_core *core);
 /* The connection is gone: ends the requests that cannot be asked again (VXC_EUNKNOWN), and keeps
  * the others. */
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason);

@@ -6,6 +6,14 @@
 
 #include <stdio.h>
 
+#define FEATURE_CLUSTER_ID 128u /* see vxc_core_on_hello_event() */
+#define FEATURE_SESSION    256u /* a session request follows, so the primary must be ready */
+
+static uint64_t unreachable_term(const struct vxc_core *core)
+{
+    return core->options.router != NULL ? vxc_router_unreachable_term(core->options.router) : 0;
+}
+
 void vxc_core_send_hello(struct vxc_core *core)
 {
     struct vxc_message hello = {.kind = VXC_KIND_HELLO};
@@ -15,12 +23,16 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
+    hello.hello.features |= FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0);
     if (core->probing) {
         hello.hello.features |= FEATURE_PROBE;
     } else {
         hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
         hello.hello.token = vxc_buffer_slice(&core->token);
+        hello.hello.process_id = core->options.process_id;
+        hello.hello.unreachable_term = unreachable_term(core);
     }
+    core->hello_redirected = false;
     core->state = VXC_CORE_HELLO;
     core->hello_id = vxc_core_next_id(core);
     /* Without memory for a hello the silence ends this connection. */
@@ -54,6 +66,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
             return rv;
         }
         vxc_router_note_site(router, h->site);
+        vxc_router_note_primary(router, h->primary_address, h->term);
         core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
     }
     core->server = server;
@@ -70,10 +83,38 @@ static bool must_look_further(struct vxc_core *core)
     return must;
 }
 
+static int redirect(struct vxc_core *core, struct vxc_error *err)
+{
+    core->hello_redirected = true;
+    return vxc_core_not_primary(core, err);
+}
+
+bool vxc_core_may_keep(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_HELLO && core->hello_redirected && core->session_id == 0 &&
+           core->in.size == 0;
+}
+
+uint64_t vxc_core_sent_bytes(const struct vxc_core *core)
+{
+    return core->sent_bytes;
+}
+
+void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
+{
+    core->out_offset = core->sent_bytes = sent_bytes;
+}
+
+/* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the token
+ * too, unless the client is about to follow a redirect that it has no reason to doubt. */
 static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
-    if (must_look_further(core)) {
-        return vxc_core_not_primary(core, err);
+    const bool is_follower = must_look_further(core);
+
+    if (is_follower && (core->provisional || (core->primary_address[0] != '\0' &&
+                                              !core->options.router->primary.is_unreachable &&
+                                              core->options.router->redirect.failure[0] == '\0'))) {
+        return redirect(core, err);
     }
     if (core->options.is_scout && core->provisional) { /* its endpoint may be a learned one */
         return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
@@ -81,7 +122,7 @@ static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_err
     core->probing = false;
     vxc_core_send_hello(core);
     /* A new session would be opened in the wrong namespace if that hello failed. */
-    return core->session.id != 0 ? vxc_core_request_session(core, now_ms) : 0;
+    return core->session.id != 0 && !is_follower ? vxc_core_request_session(core, now_ms) : 0;
 }
 
 bool vxc_core_was_hello_rejected(const struct vxc_core *core)
@@ -123,13 +164,28 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     core->refused_ms = 0;
     core->authenticated = h->user.size > 0;
     if (must_look_further(core)) {
-        return vxc_core_not_primary(core, err);
+        return redirect(core, err);
     }
     if (core->session.wanted) {
         return vxc_core_begin_session(core, now_ms);
     }
     vxc_core_become_ready(core, now_ms);
     return 0;
+}
+
+int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    int rv;
+
+    if (core->state != VXC_CORE_READY || core->leaving) {
+        return 0; /* a hello reply will follow */
+    }
+    rv = accept_node(core, &m->hello_reply, err);
+    if (rv == 0) {
+        vxc_core_ask_members(core, now_ms);
+    }
+    return rv;
 }
 
 /* ---- the epoch ---- */

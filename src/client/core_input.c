@@ -352,7 +352,8 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
                              frame->kind);
     }
     if ((frame->flags & VXC_FRAME_EVENT) != 0) {
-        return on_event(core, &m, now_ms);
+        return m.kind == VXC_KIND_HELLO_REPLY ? vxc_core_on_hello_event(core, &m, now_ms, err)
+                                              : on_event(core, &m, now_ms);
     }
     core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
     if (frame->request_id == core->hello_id && core->state == VXC_CORE_HELLO) {

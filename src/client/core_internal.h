@@ -185,9 +185,10 @@ struct vxc_core {
     uint32_t next_request_id;
     uint32_t hello_id; /* request id of the last hello */
     bool hello_rejected;
-    uint32_t session_id;  /* of the unanswered open or resume on this connection; 0 = none */
-    uint32_t members_id;  /* of the last question for members … */
-    uint64_t members_end; /* … and its end within all that this connection sends */
+    bool hello_redirected; /* the last hello was answered, but the primary is needed */
+    uint32_t session_id;   /* of the unanswered open or resume on this connection; 0 = none */
+    uint32_t members_id;   /* of the last question for members … */
+    uint64_t members_end;  /* … and its end within all that this connection sends */
     uint64_t members_due_ms;
 
     /* other servers */
@@ -227,8 +228,6 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
 /* Writes the sequenced requests at the front of the list, behind a resume. */
 void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms);
-/* May a server that is not the primary be left now? False: it still owes answers. */
-bool vxc_core_may_leave(const struct vxc_core *core);
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Sends nothing more to this server, and drops the connection once it owes no answer. */
 void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
@@ -244,6 +243,9 @@ void vxc_core_enter(struct vxc_core *core);
 /* core_hello.c */
 void vxc_core_send_hello(struct vxc_core *core);
 int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err);
+/* The node repeats its hello reply as an event when the cluster gets its id. */
+int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
 /* Has the client seen a higher epoch than this one? */
 bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);

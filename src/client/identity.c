@@ -6,11 +6,23 @@
 #include "base/path.h"
 
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define FILE_VARIABLE "VERTX_CLUSTER_TOKEN_FILE"
+
+uint64_t vxc_identity_process_id(const struct vxc_clock *clock)
+{
+    static _Atomic uint64_t base; /* a forked child inherits it */
+    uint64_t unset = 0, random;
+
+    clock->random(clock->data, &random, sizeof random);
+    (void)atomic_compare_exchange_strong(&base, &unset, random); /* the first client sets it */
+    return base + (uint64_t)getpid();
+}
 
 int vxc_identity_set(struct vxc_client *client, const char *file)
 {
@@ -19,6 +31,7 @@ int vxc_identity_set(struct vxc_client *client, const char *file)
     if (file != NULL && file[0] != '\0' && (absolute = vxc_path_absolute(file)) == NULL) {
         return vxc_error_set(&client->error, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
+    vxc_kept_close(client);
     vxc_free(client->token_path);
     client->token_path = absolute;
     client->token_is_piped = false;

@@ -85,11 +85,22 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
     return false;
 }
 
+/* Is this the address of a configured endpoint other than the current one? */
+static bool names_other_endpoint(const struct vxc_router *router, const char *address)
+{
+    struct vxc_endpoint named;
+    const size_t at =
+        read_address(vxc_slice_of_string(address), &named) ? find(router, &named) : router->count;
+
+    return at < router->given_count && at != router->at;
+}
+
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count)
 {
     size_t kept = router->given_count, at = router->at;
     struct vxc_endpoint endpoint;
 
+    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
     if (router->fixed) {
         return;
     }
@@ -231,6 +242,45 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
     router->places[best].due_ms = earliest_ms(router, best);
 }
 
+/* Behind a load balancer, only a new connection can lead to another node. It is needed at once if
+ * there is a primary, and otherwise at growing intervals, in case this node is partitioned. */
+bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
+                         uint64_t now_ms)
+{
+    const uint64_t age_ms = now_ms - opened_ms, began_ms = router->search_began_ms;
+    const uint64_t searched_ms = began_ms != 0 && began_ms < opened_ms ? opened_ms - began_ms : 0;
+
+    if (age_ms >= VXC_CLIENT_KEPT_MS_MAX || VXC_PLANTED(search_reconnects)) {
+        return false;
+    }
+    return router->is_direct || names_other_endpoint(router, primary) ||
+           (primary[0] == '\0' &&
+            (router->given_count > 1 || age_ms < VXC_CLIENT_KEPT_MS_MIN + 4 * searched_ms));
+}
+
+/* ---- an unreachable primary ---- */
+
+void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term)
+{
+    if (read_address(address, &router->primary.endpoint) && term != router->primary.term) {
+        router->primary.term = term;
+        router->primary.is_unreachable = false; /* even the same node may have restarted */
+    }
+}
+
+void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
+{
+    if (vxc_endpoints_equal(vxc_router_place(router), &router->primary.endpoint)) {
+        router->primary.is_unreachable = !is_reachable;
+    }
+}
+
+/* A client that depends on a proxy could not reach the address of another primary either. */
+uint64_t vxc_router_unreachable_term(const struct vxc_router *router)
+{
+    return router->is_direct && router->primary.is_unreachable ? router->primary.term : 0;
+}
+
 /* ---- cluster identity ---- */
 
 bool vxc_cluster_id_is_set(const uint8_t *cluster_id)
@@ -264,6 +314,8 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
     router->count = router->given_count;
     router->layout = VXC_LAYOUT_UNKNOWN;
+    router->is_direct = false;
+    router->primary.term = 0;
     vxc_redirect_clear(&router->redirect);
     return 0;
 }
@@ -290,6 +342,7 @@ int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint
         return rv;
     }
     router->outdated_epoch = 0;
+    router->is_direct = router->is_direct || router->at >= router->given_count;
     if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
         vxc_router_note_epoch(router, epoch);
     }
@@ -441,6 +494,7 @@ void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *
     struct vxc_endpoint named;
     const bool is_named = read_address(vxc_slice_of_string(primary), &named);
 
+    router->is_direct = router->is_direct || names_other_endpoint(router, primary);
     vxc_router_postponed(router, now_ms);
     vxc_redirect_refused(&router->redirect, vxc_router_place(router), is_named ? &named : NULL);
     if (is_named) {

@@ -16,6 +16,8 @@
  * the node there has the cluster id that a given endpoint reported last. When that id changes, all
  * learned addresses are forgotten. Within a cluster, a node in a lower epoch than the highest one
  * seen counts as failed.
+ *
+ * Trying a place again needs no new connection if the driver has kept the last one (kept.c).
  */
 #ifndef VXC_CLIENT_ROUTER_H
 #define VXC_CLIENT_ROUTER_H
@@ -56,6 +58,12 @@ struct vxc_router {
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
     bool pinned; /* the given endpoints were learned by another client, and cannot change the id */
     struct vxc_redirect redirect;
+    bool is_direct; /* members are reached at their own addresses, not only through a proxy */
+    struct {
+        struct vxc_endpoint endpoint;
+        uint64_t term;
+        bool is_unreachable; /* the last attempt in this term got no connection */
+    } primary;               /* as the last hello reply that knew one has named it */
 
     struct vxc_epochs epochs;
     struct vxc_endpoint outdated; /* the last node that responded was here, … */
@@ -86,6 +94,20 @@ uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last);
 size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
 /* Is there another place to go to? */
 bool vxc_router_has_others(const struct vxc_router *router);
+
+/* May a connection to the current place be kept for the next attempt? `primary` is the address that
+ * the node has named, or "". */
+bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
+                         uint64_t now_ms);
+
+/* ---- an unreachable primary ---- */
+
+/* The primary's address, which may be empty, and the term in a hello reply. */
+void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term);
+/* Whether the current place accepts connections. Call it before vxc_router_ended(). */
+void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable);
+/* The term to report in a hello; 0: none. */
+uint64_t vxc_router_unreachable_term(const struct vxc_router *router);
 
 /* ---- cluster identity ---- */
 

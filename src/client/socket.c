@@ -33,6 +33,7 @@ void vxc_socket_close(struct vxc_client *client)
         (void)vxc_lookup_end(&client->lookup, NULL, NULL); /* whatever it would have found */
     }
     vxc_tunnel_close(client);
+    vxc_path_check_stop(client);
     client->connecting = client->looking_up = client->tls.shaking = false;
 }
 
@@ -74,6 +75,12 @@ static void disconnect(struct vxc_client *client, int why)
     client->disconnect_cause = disconnect_cause(client, why);
     vxc_parking_on_disconnect(client, why);
     vxc_scouts_on_disconnect(client, why);
+    if (why == VXC_EDENIED || why == VXC_ELIMIT) {
+        vxc_kept_close(client);
+    } else if (!vxc_kept_add(client, why) && why == VXC_ETIMEOUT &&
+               vxc_core_state(client->core) <= VXC_CORE_HELLO) {
+        client->tls.slow += client->tls.stream != NULL;
+    }
     vxc_socket_close(client);
     client->addresses_left = 0;
     /* However it ended: it had said that it is not the primary. */
@@ -92,6 +99,12 @@ static void disconnect_because(struct vxc_client *client, int why, const char *t
 {
     (void)vxc_error_set(&client->error, VXC_ECLOSED, "%s: %s", client->endpoint_text, text);
     disconnect(client, why);
+}
+
+static void disconnect_unreachable(struct vxc_client *client, int why, const char *text)
+{
+    vxc_router_note_reachable(&client->router, false);
+    disconnect_because(client, why, text);
 }
 
 /* The server refuses what only the user can mend: client->error says it. */
@@ -143,7 +156,11 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
         }
         return false;
     }
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
+        vxc_kept_close(client);
+    }
     if (vxc_core_state(client->core) == VXC_CORE_READY) {
+        client->tls.slow = 0;
         client->refusal.code = 0;
         client->heeds_refusals = false;
         if (!vxc_core_is_searching(client->core)) {
@@ -232,7 +249,7 @@ static void finish_lookup(struct vxc_client *client)
     client->names_are_silent = client->names_are_silent && !had_fd;
     rv = vxc_lookup_end(&client->lookup, &client->addresses, &err);
     if (rv != 0) {
-        disconnect_because(client, rv, err.text);
+        disconnect_unreachable(client, rv, err.text);
         return;
     }
     client->addresses_left = client->addresses.count;
@@ -240,47 +257,6 @@ static void finish_lookup(struct vxc_client *client)
     if (had_fd) {
         go_on_soon(client);
     }
-}
-
-/* The next address, and those behind it when it fails at once. */
-static void begin_connect(struct vxc_client *client)
-{
-    const struct vxc_endpoint *place = vxc_router_place(&client->router);
-    int error = 0;
-
-    client->pid = getpid();
-    while (client->fd < 0 && client->addresses_left > 0) {
-        client->fd = vxc_address_connect(&client->addresses.list[client->address_at], place->port);
-        error = errno;
-        client->address_at = (client->address_at + 1) % client->addresses.count;
-        client->addresses_left--;
-    }
-    if (client->fd < 0) {
-        disconnect_because(client, VXC_ECLOSED, strerror(error));
-        return;
-    }
-    client->connecting = true;
-    client->connect_due_ms = vxc_client_now_ms(client) +
-                             vxc_router_connect_ms(&client->router, client->addresses_left == 0);
-}
-
-/* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
-static bool arrive(struct vxc_client *client)
-{
-    const int rv = vxc_identity_check_transport(client);
-
-    if (rv != 0) {
-        disconnect_refused(client, rv);
-        return false;
-    }
-    client->connecting = false;
-    client->reached = true;
-    client->looked_ms = vxc_client_now_ms(client);
-    client->addresses_left = 0;
-    vxc_core_set_hello_ms(client->core,
-                          vxc_router_hello_ms(&client->router, client->addresses.count == 1));
-    vxc_core_on_connected(client->core, vxc_client_now_ms(client));
-    return true;
 }
 
 /* A node that has just become the primary shakes hands with all clients of the old one: whoever
@@ -293,6 +269,70 @@ static uint64_t shake_ms(const struct vxc_client *client)
     return ms < VXC_TLS_PATIENCE_MS_MAX ? ms : VXC_TLS_PATIENCE_MS_MAX;
 }
 
+static void await_handshake(struct vxc_client *client)
+{
+    client->addresses_left = 0;
+    client->connect_due_ms = vxc_client_now_ms(client) + shake_ms(client);
+}
+
+/* The next address, and those behind it when it fails at once. */
+static void begin_connect(struct vxc_client *client)
+{
+    const struct vxc_endpoint *place = vxc_router_place(&client->router);
+    int error = 0;
+
+    client->pid = getpid();
+    while (client->fd < 0 && client->addresses_left > 0) {
+        client->address = client->addresses.list[client->address_at];
+        if (!vxc_kept_take(client)) {
+            client->kept_bytes = 0;
+            client->opened_ms = vxc_client_now_ms(client);
+            client->fd = vxc_address_connect(&client->address, place->port);
+            error = errno;
+        }
+        client->address_at = (client->address_at + 1) % client->addresses.count;
+        client->addresses_left--;
+    }
+    if (client->fd < 0 && (error == EMFILE || error == ENFILE)) {
+        vxc_kept_close(client);
+        disconnect_because(client, VXC_ECLOSED, strerror(error));
+        return;
+    }
+    if (client->fd < 0) {
+        disconnect_unreachable(client, VXC_ECLOSED, strerror(error));
+        return;
+    }
+    client->connecting = true;
+    if (client->tls.shaking) {
+        await_handshake(client);
+        return;
+    }
+    client->connect_due_ms = vxc_client_now_ms(client) +
+                             vxc_router_connect_ms(&client->router, client->addresses_left == 0);
+}
+
+/* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
+static bool arrive(struct vxc_client *client)
+{
+    const uint64_t hello_ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
+    const int rv = vxc_identity_check_transport(client);
+
+    if (rv != 0) {
+        disconnect_refused(client, rv);
+        return false;
+    }
+    client->connecting = false;
+    client->reached = true;
+    client->looked_ms = vxc_client_now_ms(client);
+    client->addresses_left = 0;
+    /* The node has yet to finish its side of a TLS handshake. */
+    vxc_core_set_hello_ms(client->core,
+                          vxc_max_u64(hello_ms, client->tls.stream != NULL ? shake_ms(client) : 0));
+    vxc_core_on_connected(client->core, vxc_client_now_ms(client));
+    vxc_core_set_sent_bytes(client->core, client->kept_bytes);
+    return true;
+}
+
 static void go_on_shaking(struct vxc_client *client)
 {
     struct vxc_slice rest;
@@ -302,7 +342,6 @@ static void go_on_shaking(struct vxc_client *client)
         return;
     }
     if (rv == VXC_EBUSY) {
-        client->tls.slow++;
         disconnect_because(client, VXC_ETIMEOUT, "TLS handshake timed out");
     } else if (rv != 0) {
         (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
@@ -313,7 +352,6 @@ static void go_on_shaking(struct vxc_client *client)
         }
     } else {
         client->tls.shaking = false;
-        client->tls.slow = 0;
         if (arrive(client)) {
             (void)take_sealed(client,
                               rest); /* nothing, of a node of ours: it waits for the hello */
@@ -331,8 +369,7 @@ static void begin_shaking(struct vxc_client *client)
         return;
     }
     client->tls.shaking = client->reached = true;
-    client->addresses_left = 0;
-    client->connect_due_ms = vxc_client_now_ms(client) + shake_ms(client);
+    await_handshake(client);
     go_on_shaking(client);
 }
 
@@ -348,7 +385,10 @@ static void finish_connect(struct vxc_client *client)
     if (error == EINPROGRESS && vxc_client_now_ms(client) < client->connect_due_ms) {
         return;
     }
-    if (error == 0 && client->tls.context != NULL) {
+    if (error == 0) {
+        vxc_router_note_reachable(&client->router, true);
+    }
+    if (error == 0 && client->tls.context != NULL && client->tls.stream == NULL) {
         begin_shaking(client);
     } else if (error == 0) {
         (void)arrive(client);
@@ -356,9 +396,9 @@ static void finish_connect(struct vxc_client *client)
         vxc_socket_close(client);
         go_on_soon(client);
     } else if (error == EINPROGRESS) {
-        disconnect_because(client, VXC_ETIMEOUT, "connection attempt timed out");
+        disconnect_unreachable(client, VXC_ETIMEOUT, "connection attempt timed out");
     } else {
-        disconnect_because(client, VXC_ECLOSED, strerror(error));
+        disconnect_unreachable(client, VXC_ECLOSED, strerror(error));
     }
 }
 
@@ -486,7 +526,7 @@ short vxc_socket_events(const struct vxc_client *client)
 uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
     const uint64_t due_ms =
-        vxc_min_u64(vxc_core_due_ms(client->core),
+        vxc_min_u64(vxc_min_u64(vxc_core_due_ms(client->core), vxc_path_check_due_ms(client)),
                     vxc_min_u64(vxc_scouts_due_ms(client), vxc_parking_due_ms(client)));
 
     if (client->denial.until_ms != 0) {
@@ -534,6 +574,9 @@ void vxc_socket_turn(struct vxc_client *client)
     const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
     if (rv != 0) {
         disconnect_because(client, rv, err.text);
+    } else if (vxc_path_check_turn(client)) {
+        disconnect_unreachable(client, VXC_ETIMEOUT,
+                               "no response from the server, and it accepts no new connection");
     }
     if (found != NULL) {
         follow_scout(client, found);

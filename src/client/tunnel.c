@@ -34,6 +34,7 @@ static const char *variable(const char *name)
 
 static void forget_folder(struct vxc_client *client)
 {
+    vxc_kept_close(client);
     vxc_tls_context_free(client->tls.context);
     vxc_free(client->tls.dir);
     vxc_free(client->tls.name);

@@ -1,0 +1,100 @@
+/* Connections that a client keeps while it searches for the primary.
+ *
+ * The router asks the members in turn, so a partitioned or hung one cannot hold the client. The
+ * connection to each stays open in between, and a search costs one TLS handshake per member however
+ * long it takes. A handshake that the node has not answered yet is kept too, with its place in the
+ * node's queue.
+ *
+ * A kept connection has never carried a session, so closing it starts no grace period. */
+#include "client/client_internal.h"
+
+#include "tls/stream.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+static void close_connection(const struct vxc_kept_connection *connection)
+{
+    (void)close(connection->fd); /* no request is in flight */
+    vxc_tls_stream_free(connection->stream);
+}
+
+void vxc_kept_close(struct vxc_client *client)
+{
+    while (client->kept.count > 0) {
+        close_connection(&client->kept.list[--client->kept.count]);
+    }
+}
+
+bool vxc_kept_add(struct vxc_client *client, int why)
+{
+    const bool in_handshake = client->tls.shaking;
+    const char *primary = in_handshake ? "" : vxc_core_primary_address(client->core);
+    const bool is_idle = in_handshake ? why == VXC_ETIMEOUT : vxc_core_may_keep(client->core);
+
+    if (!is_idle || client->kept.count == VXC_CLIENT_KEPT_MAX || vxc_tunnel_has_output(client) ||
+        !vxc_router_may_keep(&client->router, primary, client->opened_ms,
+                             vxc_client_now_ms(client))) {
+        return false;
+    }
+    client->kept.list[client->kept.count++] = (struct vxc_kept_connection){
+        .endpoint = *vxc_router_place(&client->router),
+        .address = client->address,
+        .fd = client->fd,
+        .stream = client->tls.stream,
+        .in_handshake = in_handshake,
+        .opened_ms = client->opened_ms,
+        .sent_bytes = in_handshake ? 0 : vxc_core_sent_bytes(client->core),
+        .credentials_stamp = client->credentials_stamp,
+    };
+    client->fd = -1;
+    client->tls.stream = NULL;
+    return true;
+}
+
+/* The name must match too, because the certificate may have been verified against it. */
+static bool is_wanted(const struct vxc_client *client, const struct vxc_kept_connection *connection)
+{
+    const union vxc_address *a = &client->address, *b = &connection->address;
+
+    return vxc_endpoints_equal(vxc_router_place(&client->router), &connection->endpoint) &&
+           a->any.sa_family == b->any.sa_family &&
+           (a->any.sa_family == AF_INET ? a->four.sin_addr.s_addr == b->four.sin_addr.s_addr
+                                        : memcmp(a->six.sin6_addr.s6_addr, b->six.sin6_addr.s6_addr,
+                                                 sizeof a->six.sin6_addr.s6_addr) == 0);
+}
+
+/* Input on an idle connection is usually its end. */
+static bool is_usable(const struct vxc_client *client, const struct vxc_kept_connection *connection)
+{
+    struct pollfd input = {.fd = connection->fd, .events = POLLIN};
+
+    return connection->credentials_stamp == client->credentials_stamp &&
+           (connection->in_handshake || poll(&input, 1, 0) == 0);
+}
+
+bool vxc_kept_take(struct vxc_client *client)
+{
+    struct vxc_kept *kept = &client->kept;
+    size_t i = 0;
+
+    while (i < kept->count && !is_wanted(client, &kept->list[i])) {
+        i++;
+    }
+    if (i == kept->count) {
+        return false;
+    }
+    const struct vxc_kept_connection connection = kept->list[i];
+
+    kept->list[i] = kept->list[--kept->count];
+    if (!is_usable(client, &connection)) {
+        close_connection(&connection);
+        return false;
+    }
+    client->fd = connection.fd;
+    client->tls.stream = connection.stream;
+    client->tls.shaking = connection.in_handshake;
+    client->kept_bytes = connection.sent_bytes;
+    client->opened_ms = connection.opened_ms;
+    return true;
+}
