@@ -56,6 +56,7 @@ void vxc_core_free(struct vxc_core *core)
     vxc_buffer_free(&core->token);
     vxc_buffer_free(&core->session.name);
     vxc_buffer_free(&core->in);
+    vxc_buffer_free(&core->fragments);
     vxc_buffer_free(&core->out);
     vxc_free(core);
 }
@@ -113,10 +114,18 @@ void vxc_core_enter(struct vxc_core *core)
 
 /* ---- requests ---- */
 
-void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state)
+static void leave_state(struct vxc_core *core, const struct pending *p)
 {
     core->waiting_count -= p->state == PENDING_WAITING;
-    core->sent_count -= p->state == PENDING_SENT;
+    if (p->state == PENDING_SENT) {
+        core->sent_count--;
+        vxc_window_remove(core, p);
+    }
+}
+
+void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state)
+{
+    leave_state(core, p);
     p->state = state;
     core->waiting_count += state == PENDING_WAITING;
     core->sent_count += state == PENDING_SENT;
@@ -129,8 +138,7 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
 
     TAILQ_REMOVE(&core->pending, p, link);
     core->pending_count--;
-    core->waiting_count -= p->state == PENDING_WAITING;
-    core->sent_count -= p->state == PENDING_SENT;
+    leave_state(core, p);
     final.sequence = p->sequence;
     vxc_core_output_release(core, p);
     vxc_core_note_lock(core, p, &final);
@@ -204,6 +212,7 @@ static int write_frame(struct vxc_core *core, struct pending *p, uint64_t now_ms
     rv = vxc_core_output_add(core, p, floor_now(core));
     if (rv == 0) {
         vxc_core_move(core, p, PENDING_SENT);
+        vxc_window_add(core, p, now_ms);
     }
     return rv;
 }
@@ -226,6 +235,9 @@ void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms)
         if (p->state != PENDING_WAITING || p->retry_ms > now_ms) {
             continue;
         }
+        if (vxc_window_hold(core, now_ms)) {
+            return;
+        }
         const int rv = write_frame(core, p, now_ms);
         if (rv != 0 && p->internal) {
             retry_write_later(core, p, now_ms);
@@ -233,6 +245,7 @@ void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms)
             vxc_core_fail_attempt(core, p, rv, vxc_strerror(rv));
         }
     }
+    core->window.is_holding = false;
 }
 
 /* If the resume fails, the server rejects these requests, because the connection has no session.
@@ -276,7 +289,8 @@ static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_m
     core->pending_count++;
     core->waiting_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    if (may_write(core) && write_frame(core, p, now_ms) != 0) { /* out of memory */
+    if (may_write(core) && !core->window.is_holding && !vxc_window_hold(core, now_ms) &&
+        write_frame(core, p, now_ms) != 0) { /* out of memory */
         retry_write_later(core, p, now_ms);
     }
 }
@@ -393,6 +407,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     p->deadline_ms = deadline_ms;
     p->data = data;
     p->on_reply = on_reply;
+    p->timeout_ms = (uint32_t)vxc_min_u64(vxc_max_u64(deadline_ms, now_ms) - now_ms, UINT32_MAX);
     p->lent = lent;
     p->lent_at = lent_at;
     reconsider_node(core, p, now_ms);
@@ -427,7 +442,7 @@ size_t vxc_core_pending(const struct vxc_core *core)
 void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
 {
     vxc_check(core->state == VXC_CORE_DOWN);
-    core->in.size = 0;
+    core->in.size = core->fragments.size = 0;
     vxc_core_output_clear(core);
     core->ping_open = core->leaving = core->renewing = core->denied = false;
     core->members_due_ms = UINT64_MAX;
@@ -600,7 +615,8 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
             break;
         }
         at += frame.size;
-        rv = vxc_core_take_frame(core, &frame, now_ms, err);
+        rv = frame.kind == VXC_KIND_FRAGMENT ? vxc_core_on_fragment(core, &frame, now_ms, err)
+                                             : vxc_core_take_frame(core, &frame, now_ms, err);
     }
     if (at > 0 && at < core->in.size) {
         memmove(core->in.data, core->in.data + at, core->in.size - at);

@@ -23,7 +23,8 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
-    hello.hello.features |= FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0);
+    hello.hello.features |=
+        FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0);
     if (core->probing) {
         hello.hello.features |= FEATURE_PROBE;
     } else {

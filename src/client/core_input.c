@@ -153,6 +153,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     if (p == NULL) {
         return; /* its caller gave up waiting */
     }
+    vxc_window_measure(core, p, now_ms);
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* Asked again after the wait was over: the same answer as by event. */
@@ -350,6 +351,9 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
     if (rv != 0) {
         return vxc_error_set(err, rv, "the server sent a malformed message of kind %u",
                              frame->kind);
+    }
+    if (m.kind == VXC_KIND_EVENT_RENEWAL) {
+        return vxc_core_on_renewal(core, &m.event_renewal, now_ms, err);
     }
     if ((frame->flags & VXC_FRAME_EVENT) != 0) {
         return m.kind == VXC_KIND_HELLO_REPLY ? vxc_core_on_hello_event(core, &m, now_ms, err)

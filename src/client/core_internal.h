@@ -19,6 +19,7 @@
 #define FEATURE_MEMBERS   4u  /* in hello: send changes of the member list as events */
 #define FEATURE_PARKING   8u  /* in hello: see vxc_core_must_park() */
 #define FEATURE_PROBE     16u /* in hello: it only checks the cluster id */
+#define FEATURE_RENEWALS  64u /* in hello: send unrequested renewals and fragments */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */
@@ -42,18 +43,21 @@ struct pending {
     uint16_t kind;
     enum pending_state state;
     bool read;
-    bool any_node;        /* a backup can answer it too */
-    bool stale;           /* a read with VXC_REQUEST_STALE … */
-    bool too_stale;       /* … that a node has rejected because of the staleness limit */
-    bool ever_sent;       /* on any connection: then it may have taken effect */
-    bool internal;        /* the core's own: nobody waits for it */
-    uint8_t flags;        /* of its frame */
-    uint8_t busy_count;   /* answers "busy" so far */
-    uint32_t request_id;  /* on this connection, while SENT or QUEUED */
-    uint64_t sequence;    /* 0 = not sequenced */
-    uint64_t end_offset;  /* of its frame within all that this connection sends */
-    uint64_t retry_ms;    /* WAITING: not before */
-    uint64_t deadline_ms; /* UINT64_MAX = none */
+    bool any_node;         /* a backup can answer it too */
+    bool stale;            /* a read with VXC_REQUEST_STALE … */
+    bool too_stale;        /* … that a node has rejected because of the staleness limit */
+    bool ever_sent;        /* on any connection: then it may have taken effect */
+    bool internal;         /* the core's own: nobody waits for it */
+    uint8_t flags;         /* of its frame */
+    uint8_t busy_count;    /* answers "busy" so far */
+    uint32_t request_id;   /* on this connection, while SENT or QUEUED */
+    uint64_t sequence;     /* 0 = not sequenced */
+    uint64_t end_offset;   /* of its frame within all that this connection sends */
+    uint64_t retry_ms;     /* WAITING: not before */
+    uint64_t deadline_ms;  /* UINT64_MAX = none */
+    uint32_t timeout_ms;   /* from its submission to the deadline */
+    uint64_t written_ms;   /* SENT: since when, */
+    uint64_t window_bytes; /* and the bytes in flight then, including its own */
     /* Of a release or cancel: the acquire whose lock it releases; 0 = not known at submission. */
     uint64_t released_sequence;
     void *data;
@@ -134,6 +138,30 @@ struct core_session {
     void (*on_done)(void *data, int code, const char *text);
 };
 
+/* No byte from this offset of the connection on was sent before this time. */
+struct send_mark {
+    uint64_t offset, sent_ms;
+};
+
+/* One byte was sent at this time or later, and had arrived by this time of the server's clock. */
+struct clock_pair {
+    uint64_t sent_ms, received_ms;
+};
+
+struct core_renewals {
+    struct send_mark marks[VXC_CLIENT_SEND_MARKS]; /* a ring */
+    uint64_t mark_count;
+    struct clock_pair best;
+};
+
+struct core_window {
+    uint64_t bytes;                      /* of the requests in PENDING_SENT */
+    uint64_t bytes_max;                  /* 0 = no limit */
+    uint64_t latency_ms, latency_ms_min; /* of the latest write, and the fastest */
+    bool is_holding;                     /* requests wait for the window, */
+    uint64_t held_ms;                    /* and have since then */
+};
+
 struct vxc_core {
     struct vxc_core_options options;
     struct vxc_buffer namespace_name;
@@ -190,6 +218,11 @@ struct vxc_core {
     uint32_t members_id;   /* of the last question for members … */
     uint64_t members_end;  /* … and its end within all that this connection sends */
     uint64_t members_due_ms;
+
+    /* of this connection */
+    struct core_renewals renewals;
+    struct core_window window;
+    struct vxc_buffer fragments; /* of an incomplete frame */
 
     /* other servers */
     bool others;          /* there are some to go to */
@@ -296,6 +329,24 @@ bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Tells, once per silence, that the lease may be over. */
 void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms);
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when to call it; UINT64_MAX = never */
+
+/* core_renewal.c. An error drops the connection. */
+void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms); /* before sent_bytes grows */
+int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewal *m,
+                        uint64_t now_ms, struct vxc_error *err);
+int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
+                         struct vxc_error *err);
+
+/* core_window.c */
+/* A request enters or leaves PENDING_SENT. */
+void vxc_window_add(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+void vxc_window_remove(struct vxc_core *core, const struct pending *p);
+/* Resizes the window when a request is answered or times out. */
+void vxc_window_measure(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+/* True if the window is full. It then holds all requests until none is waiting. */
+bool vxc_window_hold(struct vxc_core *core, uint64_t now_ms);
+/* True for a held write that would probably time out if it were sent now. */
+bool vxc_window_is_too_late(const struct vxc_core *core, const struct pending *p, uint64_t now_ms);
 
 /* core_lock.c */
 /* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */

@@ -32,6 +32,8 @@ void vxc_core_output_clear(struct vxc_core *core)
     core->out.size = core->out_sent = 0;
     core->out_offset = core->lent_bytes = core->sent_bytes = core->mark_end = 0;
     core->out_torn = false;
+    core->renewals = (struct core_renewals){0};
+    core->window = (struct core_window){.bytes = core->window.bytes};
 }
 
 /* ---- adding ---- */
@@ -172,6 +174,7 @@ static void take_sent(struct vxc_core *core, size_t size)
 void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms)
 {
     take_sent(core, size);
+    vxc_core_note_send_time(core, now_ms);
     core->sent_bytes += size;
     if (core->mark_end == 0) {
         core->mark_end = core->sent_bytes;

@@ -62,6 +62,25 @@ void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
     core->ping_open = false;
 }
 
+/* While data arrives instead of a pong or the response to a resume, the server must still hear from
+ * the client. Every release accepts a pong for that, and does not respond. */
+static uint64_t keepalive_due_ms(const struct vxc_core *core)
+{
+    if (core->session.id == 0 || !(core->ping_open || core->state == VXC_CORE_SESSION) ||
+        core->heard_ms <= core->sent_ms || vxc_core_has_output(core)) {
+        return UINT64_MAX;
+    }
+    return core->sent_ms + core->session.timeout_ms / VXC_CLIENT_PINGS_PER_LEASE;
+}
+
+static void send_keepalive(struct vxc_core *core, uint64_t now_ms)
+{
+    const struct vxc_message pong = {.kind = VXC_KIND_PONG};
+
+    (void)vxc_message_frame(&pong, VXC_FRAME_PONG, 0, &core->out); /* or the next one is sent */
+    core->sent_ms = now_ms;
+}
+
 static void keep_alive(struct vxc_core *core, uint64_t now_ms)
 {
     if (core->options.is_scout) {
@@ -164,6 +183,10 @@ static void fail_overdue(struct vxc_core *core, struct pending *p)
                             core->max_staleness_ms,
                             is_explained ? cause : "no primary is reachable");
         vxc_core_fail(core, p, failure.code, failure.text);
+    } else if (core->window.is_holding && !vxc_core_may_have_executed(p)) {
+        vxc_core_fail(core, p, VXC_EBUSY,
+                      "the request was not sent: this client writes faster than the cluster "
+                      "completes its writes; reduce the rate");
     } else if (unasked && (core->searching || is_explained)) {
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
                       is_explained ? cause : "the cluster has no primary");
@@ -198,7 +221,8 @@ static void serve_requests(struct vxc_core *core, uint64_t now_ms)
 
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        if (p->deadline_ms <= now_ms) {
+        if (p->deadline_ms <= now_ms || vxc_window_is_too_late(core, p, now_ms)) {
+            vxc_window_measure(core, p, now_ms);
             fail_overdue(core, p);
         }
     }
@@ -236,6 +260,9 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
     if (silent_ms(core) <= now_ms) {
         return give_up(core, now_ms, err);
     }
+    if (keepalive_due_ms(core) <= now_ms) {
+        send_keepalive(core, now_ms);
+    }
     if (core->state != VXC_CORE_READY) {
         return 0;
     }
@@ -250,7 +277,7 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 
 uint64_t vxc_core_due_ms(const struct vxc_core *core)
 {
-    const uint64_t due = vxc_min_u64(core->next_due_ms, vxc_core_doubt_ms(core));
+    uint64_t due = vxc_min_u64(core->next_due_ms, vxc_core_doubt_ms(core));
 
     if (core->state == VXC_CORE_DOWN) {
         return due;
@@ -258,6 +285,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core)
     if (core->out_torn) {
         return 0;
     }
+    due = vxc_min_u64(due, keepalive_due_ms(core));
     if (core->state != VXC_CORE_READY) {
         return vxc_min_u64(due, silent_ms(core));
     }

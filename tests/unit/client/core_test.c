@@ -297,7 +297,7 @@ static void an_event_of_a_later_version_is_passed_over(void **state)
     (void)state;
     peer_init(&p);
     peer_hello(&p);
-    at = vxc_frame_begin(&bytes, VXC_FRAME_EVENT, 239, 0);
+    at = vxc_frame_begin(&bytes, VXC_FRAME_EVENT, 299, 0);
     assert_int_equal(vxc_buffer_append(&bytes, "new", 3), 0);
     assert_int_equal(vxc_frame_finish(&bytes, at), 0);
     assert_int_equal(vxc_core_input(p.core, vxc_buffer_slice(&bytes), p.now_ms, NULL), 0);

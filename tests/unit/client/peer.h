@@ -21,6 +21,7 @@ struct peer {
     uint64_t now_ms;
     struct vxc_buffer taken; /* what was last taken off the core's output */
     size_t at;
+    uint64_t sent_bytes;      /* on this connection */
     int notices[NOTICES_MAX]; /* types in order */
     struct vxc_notice last_notice;
     size_t notices_count;
@@ -85,6 +86,7 @@ static inline void peer_take(struct peer *p, size_t size)
         const size_t step = size < part.size ? size : part.size;
         assert_int_equal(vxc_buffer_append(&p->taken, part.data, step), 0);
         vxc_core_sent(p->core, step, p->now_ms);
+        p->sent_bytes += step;
         size -= step;
     }
 }
@@ -165,6 +167,7 @@ static inline int peer_hello_of(struct peer *p, uint64_t node_id, bool primary,
     struct vxc_frame frame;
 
     vxc_core_on_connected(p->core, p->now_ms);
+    p->sent_bytes = 0;
     p->at = p->taken.size = 0;
     assert_true(peer_next(p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_HELLO);

@@ -3,7 +3,8 @@
 
 #include <glob.h>
 
-enum { CALLS_MAX = 16, REQUESTS_MAX = 64, WORDS_MAX = 6, SCENARIOS_MAX = 256, SESSION = 42 };
+enum { CALLS_MAX = 16, REQUESTS_MAX = 128, WORDS_MAX = 6, SCENARIOS_MAX = 256, SESSION = 42 };
+enum { RENEWAL_MS = 500, SERVER_CLOCK_OFFSET_MS = 7000000 };
 
 struct scenario {
     const char *path;
@@ -22,6 +23,7 @@ struct run {
     struct session_done done;
     uint32_t timeout_ms;
     uint64_t parked, token;
+    struct vxc_msg_event_renewal renewal;
     struct call calls[CALLS_MAX];
     size_t call_count;
     struct vxc_frame requests[REQUESTS_MAX]; /* outstanding; their payloads are not valid */
@@ -97,6 +99,31 @@ static size_t find_request(const struct run *r, const char *kind)
     return i;
 }
 
+static void renew(struct run *r, uint64_t age_ms)
+{
+    struct vxc_message m = {.kind = VXC_KIND_EVENT_RENEWAL, .event_renewal = r->renewal};
+
+    m.event_renewal.session = SESSION;
+    m.event_renewal.contact_ms = SERVER_CLOCK_OFFSET_MS + r->peer.now_ms - age_ms;
+    settle(r, peer_send(&r->peer, &m, VXC_FRAME_EVENT, 0));
+}
+
+static void send_fragments(struct run *r, const struct vxc_message *m, uint32_t id, bool corrupt)
+{
+    struct vxc_buffer whole = {0}, part = {0};
+
+    assert_int_equal(vxc_message_frame(m, VXC_FRAME_RESPONSE, id, &whole), 0);
+    whole.data[VXC_FRAME_HEADER_SIZE] ^= corrupt;
+    for (size_t i = 0; i < whole.size; i++) {
+        renew(r, 0);
+        assert_int_equal(vxc_frame_put_fragment_header(&part, 1, i + 1 < whole.size), 0);
+        assert_int_equal(vxc_buffer_append(&part, whole.data + i, 1), 0);
+        settle(r, vxc_core_input(r->peer.core, vxc_buffer_slice(&part), r->peer.now_ms, NULL));
+        vxc_buffer_free(&part);
+    }
+    vxc_buffer_free(&whole);
+}
+
 static bool reply(struct run *r, const char *kind, const char *result)
 {
     const size_t i = find_request(r, kind);
@@ -108,7 +135,7 @@ static bool reply(struct run *r, const char *kind, const char *result)
     }
     r->request_count--;
     memmove(&r->requests[i], &r->requests[i + 1], (r->request_count - i) * sizeof request);
-    if (!is(result, "ok") && !is(result, "queued")) {
+    if (result[0] == 'E') {
         settle(r, peer_fail(&r->peer, request.request_id, code_of(result)));
         return true;
     }
@@ -123,7 +150,11 @@ static bool reply(struct run *r, const char *kind, const char *result)
         m.lock_reply.acquired = true;
         m.lock_reply.token = ++r->token;
     }
-    settle(r, peer_reply(&r->peer, &m, request.request_id));
+    if (is(result, "fragments") || is(result, "corrupt-fragments")) {
+        send_fragments(r, &m, request.request_id, !is(result, "fragments"));
+    } else {
+        settle(r, peer_reply(&r->peer, &m, request.request_id));
+    }
     return true;
 }
 
@@ -142,6 +173,26 @@ static void advance(struct run *r, uint64_t ms, bool answers_pings)
         if (answers_pings) {
             (void)reply(r, "ping", "ok"); /* if there is one */
         }
+    }
+}
+
+static void read_input(struct run *r)
+{
+    if (r->renewal.received_bytes != r->peer.sent_bytes) {
+        r->renewal.received_bytes = r->peer.sent_bytes;
+        r->renewal.received_ms = SERVER_CLOCK_OFFSET_MS + r->peer.now_ms;
+    }
+}
+
+static void delay(struct run *r, uint64_t ms, bool paused)
+{
+    r->renewal.paused = paused;
+    for (uint64_t i = 0; i < ms && vxc_core_state(r->peer.core) != VXC_CORE_DOWN; i += RENEWAL_MS) {
+        advance(r, RENEWAL_MS, false);
+        if (!paused) {
+            read_input(r);
+        }
+        renew(r, paused ? 0 : SERVER_CLOCK_OFFSET_MS + r->peer.now_ms - r->renewal.received_ms);
     }
 }
 
@@ -186,6 +237,10 @@ static bool submit(struct run *r, const char *label, const char *what, const cha
         request.operation = VXC_CALL_LOCK_RELEASE;
         request.name = vxc_text(argument);
         request.id = call_of(r, argument)->outcome.token;
+    } else if (is(what, "large-put")) {
+        static const uint8_t value[VXC_CLIENT_WINDOW_BYTES_MIN];
+
+        request.value = vxc_bytes(value, sizeof value);
     } else if (!is(what, "put")) {
         return false;
     }
@@ -251,6 +306,12 @@ static bool step(struct run *r, const char *const *w)
         advance(r, number(w[1]), is(w[0], "idle"));
     } else if (is(w[0], "pause")) {
         r->peer.now_ms += number(w[1]);
+    } else if (is(w[0], "delay")) {
+        delay(r, number(w[1]), is(w[2], "paused"));
+    } else if (is(w[0], "read")) {
+        read_input(r);
+    } else if (is(w[0], "renew")) {
+        renew(r, number(w[1]));
     } else if (is(w[0], "grant")) {
         send_event(r, &(struct vxc_message){
                           .kind = VXC_KIND_EVENT_LOCK,
