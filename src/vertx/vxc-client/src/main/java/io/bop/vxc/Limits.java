@@ -41,6 +41,12 @@ public final class Limits {
     public static final int SECRET_SIZE_MAX = 64;
     /** Renewals per session timeout. One interval, an outage of half the timeout and a reconnect fit into 90% of it. */
     public static final int RENEWALS_PER_LEASE = 8;
+    /** Send times that are kept per session timeout. An unrequested renewal loses at most one interval. */
+    public static final int SEND_MARKS = 32;
+    /** Bytes of requests that may always be in flight, so that a light client is never held. */
+    public static final int WINDOW_BYTES_MIN = 64 << 10;
+    /** Writes in flight should complete within this fraction of their timeout, to survive a fourfold slowdown. */
+    public static final int WINDOWS_PER_TIMEOUT = 4;
     /** While a lease runs, a step of connecting takes at most a renewal interval, or this many milliseconds if more. */
     public static final int ATTEMPT_CAP_MS_MIN = 1000;
     /** Maximum number of parked connections: twice as many as a silent server causes within a session timeout. */

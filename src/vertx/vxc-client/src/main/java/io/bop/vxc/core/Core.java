@@ -42,11 +42,13 @@ public final class Core {
     private final Handshake handshake;
     private final CoreListener listener;
     private final Input in = new Input();
+    private final Fragments fragments = new Fragments();
     private final Output out = new Output();
     private final PrimarySearch search = new PrimarySearch();
     private final RequestQueue requests;
     private final Session session;
     private final Patience patience;
+    private final Renewals renewals;
     private final Denial denial;
     private final Events events;
     private final Refusals refusals;
@@ -67,6 +69,7 @@ public final class Core {
         this.requests = new RequestQueue(out, search, random, new Outcomes());
         this.session = new Session(requests, listener);
         this.patience = new Patience(out, requests, session, search, pingIntervalMs);
+        this.renewals = new Renewals(session);
         this.denial = new Denial(random);
         this.events = new Events(requests, session, listener);
         this.refusals = new Refusals(requests, session, search);
@@ -151,9 +154,16 @@ public final class Core {
         takeHello(probe.reply, nowMs);
     }
 
+    /** Continues the byte count of a kept or adopted connection, to which renewals refer. Call it before sending. */
+    public void setSentBytes(long sentBytes) {
+        renewals.connected(sentBytes);
+    }
+
     private void begin(long nowMs, byte[] token) {
         resumeId = 0;
         in.clear();
+        fragments.clear();
+        renewals.connected(0);
         out.clear();
         search.connected();
         membersDueMs = Long.MAX_VALUE;
@@ -344,7 +354,10 @@ public final class Core {
         Frame frame;
         while (phase != Phase.DOWN && (frame = Frame.decode(bytes)) != null) {
             try {
-                take(frame, nowMs);
+                Frame whole = frame.kind == Kind.FRAGMENT.number ? join(frame) : frame;
+                if (whole != null) {
+                    take(whole, nowMs);
+                }
             } finally {
                 keepable &= !bytes.hasRemaining();
             }
@@ -365,6 +378,7 @@ public final class Core {
     /** @param nowMs a time before the bytes were written, because the lease may count from it */
     public void sent(long size, long nowMs) {
         out.sent(size, nowMs);
+        renewals.sent(size, nowMs);
         patience.sent(nowMs);
     }
 
@@ -537,6 +551,14 @@ public final class Core {
 
     // ---- what arrives ----
 
+    private Frame join(Frame fragment) {
+        try {
+            return fragments.add(fragment);
+        } catch (OutOfMemoryError e) {
+            throw outOfMemory(fragments.requestId(), Limits.FRAME_SIZE_MAX, e);
+        }
+    }
+
     private void take(Frame frame, long nowMs) {
         if (frame.kind == Kind.PONG.number) {
             patience.pong(phase, nowMs);
@@ -556,6 +578,10 @@ public final class Core {
             takeMembers(m);
         } else if (event && m.kind == Kind.HELLO_REPLY) {
             takeClusterId(m, nowMs);
+        } else if (m.kind == Kind.EVENT_RENEWAL) {
+            if (isGreeted() && !search.isLeaving()) {
+                renewals.take(m, nowMs);
+            }
         } else if (event) {
             events.take(m, nowMs);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
@@ -694,6 +720,7 @@ public final class Core {
             }
             return;
         }
+        requests.answered(p, nowMs);
         VxcError error = Replies.error(m);
         if (error != null && p.sequence != 0 && phase != Phase.READY) { // it overtook the resume, which decides
             requests.retryWithBackoff(p, error == VxcError.EUNKNOWN, nowMs);

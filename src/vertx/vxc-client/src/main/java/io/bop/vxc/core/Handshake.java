@@ -21,6 +21,7 @@ final class Handshake {
     private static final long FEATURE_TOPOLOGY = 4; // the node sends the member list as an event when it changes
     private static final long FEATURE_PARKING = 8; // the client keeps a connection open until its session has another
     private static final long FEATURE_PROBE = 16; // the hello only checks the cluster id, so it is not audited
+    private static final long FEATURE_RENEWALS = 64; // the client accepts unrequested renewals and fragments
     private static final long FEATURE_CLUSTER_ID = 128; // the reply is repeated as an event when the cluster has an id
     private static final long FEATURE_SESSION = 256; // a session request follows, so the primary must be ready
     private static final byte[] NONE = new byte[0];
@@ -68,7 +69,7 @@ final class Handshake {
     Message request(boolean forSession) {
         long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
-        features |= FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0);
+        features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0);
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
                 anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());

@@ -85,6 +85,9 @@ final class Patience {
         if (silentMs(phase) <= nowMs) {
             giveUp(phase, nowMs);
         }
+        if (keepaliveDueMs(phase) <= nowMs) {
+            out.add(Frame.encode(Frame.PONG, Kind.PONG.number, 0, new byte[0]));
+        }
         if (phase != Phase.READY) {
             return;
         }
@@ -98,7 +101,7 @@ final class Patience {
 
     /** Returns when {@link #check} is next due on an open connection. */
     long dueMs(Phase phase) {
-        return phase == Phase.READY && ping == null ? pingDueMs() : silentMs(phase);
+        return phase == Phase.READY && ping == null ? pingDueMs() : Math.min(silentMs(phase), keepaliveDueMs(phase));
     }
 
     /** Since when the server has been silent although a ping is outstanding; {@code Long.MAX_VALUE} if none is. */
@@ -117,6 +120,15 @@ final class Patience {
         }
         return others && requests.hasOutstanding()
                 ? Math.min(Math.max(requests.outstandingSinceMs(), heardMs) + Limits.ASK_MS, idleMs) : idleMs;
+    }
+
+    /**
+     * While data arrives instead of a pong or the response to a resume, the server must still hear from the client.
+     * Every release accepts a pong for that, and does not respond.
+     */
+    private long keepaliveDueMs(Phase phase) {
+        return session.isOpen() && (ping != null || phase == Phase.SESSION) && heardMs > sentMs && out.isEmpty()
+                ? sentMs + session.leaseMs() / Limits.RENEWALS_PER_LEASE : Long.MAX_VALUE;
     }
 
     /** How long a server may be silent that has to say something. */

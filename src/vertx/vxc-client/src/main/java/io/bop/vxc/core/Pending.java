@@ -36,6 +36,8 @@ final class Pending {
     int requestId; // on this connection, while SENT or QUEUED
     Output.Receipt receipt; // of the latest attempt
     long retryMs;
+    long writtenMs; // SENT: since when,
+    long windowBytes; // and the bytes in flight then, including its own
 
     Pending(Call call, long sequence, long deadlineMs) {
         this.call = call;

@@ -4,6 +4,7 @@ import io.bop.vxc.core.Pending.State;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** All calls that have not ended, in the order of their submission, which is that of their sequences. */
 final class PendingList {
@@ -11,10 +12,16 @@ final class PendingList {
     private final Map<Long, Pending> bySequence = new HashMap<>();
     /** In the order of their sequences; those that are answered go when they are the first. */
     private final ArrayDeque<Pending> unanswered = new ArrayDeque<>();
+    private final Consumer<Pending> onSettled;
     private Pending first;
     private Pending last;
     private int waitingCount;
     private int sentCount;
+
+    /** @param onSettled called when a request ceases to be SENT */
+    PendingList(Consumer<Pending> onSettled) {
+        this.onSettled = onSettled;
+    }
 
     /** The oldest; walk on by {@code next}, taken before the call may end. */
     Pending first() {
@@ -64,7 +71,10 @@ final class PendingList {
     /** The only way into another state; SENT with the request id of its frame. */
     void move(Pending p, State state) {
         waitingCount -= p.state == State.WAITING ? 1 : 0;
-        sentCount -= p.state == State.SENT ? 1 : 0;
+        if (p.state == State.SENT) {
+            sentCount--;
+            onSettled.accept(p);
+        }
         if (state == State.WAITING && p.state != State.WAITING) {
             byRequestId.remove(p.requestId);
         }

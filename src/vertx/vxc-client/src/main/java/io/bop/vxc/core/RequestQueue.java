@@ -38,7 +38,8 @@ final class RequestQueue {
     private final PrimarySearch search;
     private final Random random;
     private final Observer observer;
-    private final PendingList pending = new PendingList();
+    private final PendingList pending = new PendingList(this::settled);
+    private final SendWindow window = new SendWindow();
     private long dueMs = Long.MAX_VALUE; // no deadline or retry is earlier
     private long outstandingSinceMs;
 
@@ -61,7 +62,14 @@ final class RequestQueue {
         return p;
     }
 
+    /** Sends a new call, unless the window holds it. */
     void send(Pending p, long nowMs) {
+        if (!window.isHolding() && !window.hold(nowMs)) {
+            write(p, nowMs);
+        }
+    }
+
+    private void write(Pending p, long nowMs) {
         int id = out.nextRequestId();
         try {
             out.add(Frame.encode(p.flags(search.allowsStaleReads()), p.kind.number, id, p.sequence,
@@ -78,22 +86,39 @@ final class RequestQueue {
         }
         p.receipt = out.receipt();
         pending.sent(p, id);
+        window.add(p, nowMs);
+    }
+
+    /** Precedes the handling of a response. */
+    void answered(Pending p, long nowMs) {
+        window.measure(p, nowMs);
+    }
+
+    private void settled(Pending p) {
+        window.remove(p);
+        if (window.isHolding()) {
+            schedule(p.writtenMs); // that is, immediately
+        }
     }
 
     void sendWaiting(long nowMs) {
         for (Pending p = pending.first(), next; p != null && pending.hasWaiting(); p = next) {
             next = p.next;
             if (p.state == State.WAITING && p.retryMs <= nowMs) {
-                send(p, nowMs);
+                if (window.hold(nowMs)) {
+                    return;
+                }
+                write(p, nowMs);
             }
         }
+        window.release();
     }
 
     /** Sends the sequenced writes at the head of the queue, behind a resume that is still unanswered. */
     void sendPipelined(long nowMs) {
         for (Pending p = pending.first(), next; p != null && p.sequence != 0; p = next) {
             next = p.next;
-            send(p, nowMs);
+            write(p, nowMs);
         }
     }
 
@@ -137,6 +162,7 @@ final class RequestQueue {
 
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     void disconnected(String reason) {
+        window.disconnected();
         forEach(p -> p.state != State.WAITING, p -> {
             p.everSent |= p.receipt.isSent(); // an incomplete frame cannot have been executed
             if (p.repeatable || !p.everSent) {
@@ -164,7 +190,10 @@ final class RequestQueue {
         if (nowMs < dueMs) {
             return;
         }
-        forEach(p -> p.deadlineMs <= nowMs, this::failOverdue);
+        forEach(p -> p.deadlineMs <= nowMs || window.isTooLate(p, nowMs), p -> {
+            window.measure(p, nowMs);
+            failOverdue(p);
+        });
         if (maySend && !search.isLeaving()) {
             sendWaiting(nowMs);
         }
@@ -181,6 +210,9 @@ final class RequestQueue {
         boolean unsent = !p.mayHaveExecuted();
         if ((unsent || p.read && p.state == State.WAITING) && search.isSearching()) {
             fail(p, search.noServer(p.call.stale));
+        } else if (unsent && window.isHolding()) {
+            fail(p, VxcException.failed(VxcError.EBUSY, "the request was not sent: this client writes faster than the"
+                    + " cluster completes its writes; reduce the rate"));
         } else if (unsent && p.busyCount > 0) {
             fail(p, VxcException.failed(VxcError.EBUSY, p.busyText));
         } else if (unsent || p.read) {

@@ -304,10 +304,19 @@ final class Session {
 
     /** A primary with a quorum has answered this request. Call {@link #checkLease} first. */
     void renew(Output.Receipt request, long nowMs) {
-        if (!isOpen()) {
-            return;
+        if (isOpen()) {
+            renewFrom(request.sentMs(), nowMs);
         }
-        lease.renew(request.sentMs());
+    }
+
+    /** Such a renewal also proves a resume, whose response may still wait behind the replayed events. */
+    void renewUnrequested(long contactMs, long nowMs) {
+        lease.resumed();
+        renewFrom(contactMs, nowMs);
+    }
+
+    private void renewFrom(long contactMs, long nowMs) {
+        lease.renew(contactMs);
         if (doubtful && nowMs < lease.endMs(leaseMs, false)) {
             doubtful = false;
             listener.sessionConfirmed(id);

@@ -260,6 +260,7 @@ public final class Connection {
         try {
             established(true);
             core.adopt(probe, nowMs);
+            core.setSentBytes(entry.sentBytes);
         } catch (VxcException e) {
             drop(e, nowMs);
         } catch (IOException e) {
@@ -421,6 +422,7 @@ public final class Connection {
     private void sayHello(long nowMs) {
         try {
             core.connected(nowMs, token(credentials, link));
+            core.setSentBytes(entry.sentBytes);
         } catch (VxcException e) {
             drop(e, nowMs);
         }

@@ -29,6 +29,7 @@ public final class Frame {
     public static final int HEADER_SIZE = 16;
     static final int SEQUENCED_SIZE = 16;
     private static final int AT_SIZE = 4;
+    private static final int AT_KIND = 10;
 
     public final int flags;
     public final int kind;
@@ -45,7 +46,7 @@ public final class Frame {
     private Frame(ByteBuffer in, int start, int size) {
         this.size = size;
         flags = in.get(start + 9) & 0xff;
-        kind = in.getShort(start + 10) & 0xffff;
+        kind = in.getShort(start + AT_KIND) & 0xffff;
         requestId = requestId(in, start);
         boolean sequenced = (flags & SEQUENCED) != 0;
         int head = sequenced ? HEADER_SIZE + SEQUENCED_SIZE : HEADER_SIZE;
@@ -111,6 +112,11 @@ public final class Frame {
         return in.order(ByteOrder.LITTLE_ENDIAN).getInt(start + 12);
     }
 
+    /** Returns a view of the payload. */
+    public ByteBuffer payload() {
+        return ByteBuffer.wrap(bytes, payloadAt, payloadSize);
+    }
+
     /**
      * The message of this frame.
      *
@@ -153,7 +159,9 @@ public final class Frame {
 
     private static int checksum(byte[] bytes, int start, int size) {
         CRC32 crc = new CRC32();
-        crc.update(bytes, start + AT_SIZE, size - AT_SIZE);
+        int kind = bytes[start + AT_KIND] & 0xff | (bytes[start + AT_KIND + 1] & 0xff) << 8;
+        // The frame that a fragment is part of has its own checksum.
+        crc.update(bytes, start + AT_SIZE, (kind == Kind.FRAGMENT.number ? HEADER_SIZE : size) - AT_SIZE);
         return (int) crc.getValue();
     }
 }

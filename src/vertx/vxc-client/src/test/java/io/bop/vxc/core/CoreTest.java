@@ -269,7 +269,7 @@ class CoreTest {
     @Test
     void eventsOfALaterVersionArePassedOver() {
         peer.ready();
-        peer.receive(Frame.encode(Frame.EVENT, 239, 0, new byte[] {1}));
+        peer.receive(Frame.encode(Frame.EVENT, 299, 0, new byte[] {1}));
         assertTrue(peer.core.isReady());
     }
 
@@ -315,7 +315,7 @@ class CoreTest {
     @Test
     void deltaEventsAreNegotiatedAndDeliveredOnce() {
         peer.connect();
-        assertEquals(142, peer.asked.element().message.number("features"));
+        assertEquals(206, peer.asked.element().message.number("features"));
         peer.answerHello(true, "");
         assertFalse(peer.core.server().supportsDeltaEvents());
         peer.disconnect();
@@ -324,7 +324,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
-        assertEquals(399, hello.message.number("features"));
+        assertEquals(463, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE, 1L);
         peer.answerSession();

@@ -76,6 +76,7 @@ final class Peer implements CoreListener {
     boolean recordsMemberLists; // in asked
     long leaseMs = 9000;
     long nowMs = 1000;
+    long sentBytes; // on this connection
     String sessionOutcome = "";
 
     static byte[] bytes(String text) {
@@ -128,6 +129,7 @@ final class Peer implements CoreListener {
 
     void connect() {
         asked.clear();
+        sentBytes = 0;
         core.connected(nowMs);
         send();
     }
@@ -167,6 +169,7 @@ final class Peer implements CoreListener {
                     bytes--;
                 }
             }
+            sentBytes += sent;
             core.sent(sent, nowMs);
         }
         all.flip();

@@ -6,12 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Peer.Asked;
 import io.bop.vxc.core.Peer.Noted;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Locale;
@@ -23,11 +26,16 @@ final class ScenarioDriver {
     private static final long INDEX = 20;
     private static final long LOCK_GRANTED = 40;
     private static final long SESSION_EXPIRED = 50;
+    private static final long RENEWAL_MS = 500;
+    private static final long SERVER_CLOCK_OFFSET_MS = 7_000_000;
 
     private final Peer peer = new Peer();
     private final Core core = peer.core;
     private final Map<String, Noted> calls = new HashMap<>();
     private int parked;
+    private long receivedBytes;
+    private long receivedMs;
+    private boolean paused;
 
     ScenarioDriver() {
         peer.recordsMemberLists = true;
@@ -66,6 +74,16 @@ final class ScenarioDriver {
                 break;
             case "pause":
                 peer.nowMs += Long.parseLong(words[1]);
+                break;
+            case "delay":
+                paused = words[2].equals("paused");
+                delay(peer.nowMs + Long.parseLong(words[1]));
+                break;
+            case "read":
+                readInput();
+                break;
+            case "renew":
+                renew(peer.nowMs - Long.parseLong(words[1]));
                 break;
             case "call":
                 calls.put(words[1], call(words[1], words[2], words.length > 3 ? words[3] : null));
@@ -110,11 +128,48 @@ final class ScenarioDriver {
         peer.nowMs = endMs;
     }
 
+    private void readInput() {
+        if (receivedBytes != peer.sentBytes) {
+            receivedBytes = peer.sentBytes;
+            receivedMs = peer.nowMs;
+        }
+    }
+
+    private void renew(long contactMs) {
+        peer.event(Kind.EVENT_RENEWAL, core.sessionId(), receivedBytes, SERVER_CLOCK_OFFSET_MS + receivedMs,
+                SERVER_CLOCK_OFFSET_MS + contactMs, paused);
+    }
+
+    private void delay(long endMs) {
+        while (peer.nowMs < endMs && !core.isDown()) {
+            advance(peer.nowMs + RENEWAL_MS, false);
+            if (!paused) {
+                readInput();
+            }
+            renew(paused ? peer.nowMs : receivedMs);
+        }
+    }
+
+    private void sendFragments(Asked request, boolean corrupt) {
+        ByteBuffer whole = Frame.encode(Frame.RESPONSE, Kind.VALUE_REPLY.number, request.frame.requestId,
+                new Message(Kind.VALUE_REPLY, INDEX, null).encode());
+        whole.array()[Frame.HEADER_SIZE] ^= (byte) (corrupt ? 1 : 0);
+        while (whole.hasRemaining()) {
+            byte[] part = {whole.get()};
+            int flags = Frame.EVENT | (whole.hasRemaining() ? Frame.MORE : 0);
+            renew(peer.nowMs);
+            peer.receive(Frame.encode(flags, Kind.FRAGMENT.number, 0, part));
+        }
+    }
+
     private Noted call(String label, String operation, String argument) {
         long timeoutMs = argument == null || operation.equals("release") ? TIMEOUT_MS : Long.parseLong(argument);
         switch (operation) {
             case "put":
                 return peer.call(timeoutMs, false, Kind.MAP_PUT, bytes("m"), bytes(label), NONE, 0L, false);
+            case "large-put":
+                return peer.call(timeoutMs, false, Kind.MAP_PUT, bytes("m"), bytes(label),
+                        new byte[Limits.WINDOW_BYTES_MIN], 0L, false);
             case "get":
             case "stale-get":
                 return peer.call(timeoutMs, operation.equals("stale-get"), Kind.MAP_GET, bytes("m"), bytes(label));
@@ -136,6 +191,8 @@ final class ScenarioDriver {
         assertTrue(peer.asked.remove(request), "no such request is outstanding");
         if (outcome.equals("ok")) {
             succeed(request);
+        } else if (outcome.endsWith("fragments")) {
+            sendFragments(request, outcome.startsWith("corrupt"));
         } else if (outcome.equals("queued")) {
             peer.reply(request, Frame.RESPONSE | Frame.MORE, Kind.LOCK_REPLY, INDEX, false, 0L, 1L);
         } else {
