@@ -576,7 +576,8 @@ bool check_is_quiet(struct world *world)
             return false;
         }
     }
-    return who_lags(world, history_applied(witness_current(world->witness))) == 0;
+    return !history_has_expired(witness_current(world->witness)) &&
+           who_lags(world, history_applied(witness_current(world->witness))) == 0;
 }
 
 struct digest {

@@ -2,6 +2,7 @@
 
 #include "access/access.h"
 #include "base/check.h"
+#include "fsm/expiry.h"
 #include "fsm/site.h"
 #include "queues.h"
 #include "sites/sites.h"
@@ -267,6 +268,10 @@ static void on_event(void *data, const struct vxc_event *event)
 
     if (h->world->access != NULL) {
         access_on_event(h->world, event);
+    } else if (event->kind == VXC_WATCH_MAP && !versions_note_event(h->versions, event)) {
+        sim_violation(h->world,
+                      "expiry: the event at entry %" PRIu64 " is early, repeated or out of order",
+                      h->applied);
     } else {
         recipients_each(h->fsm, event, h, on_received);
     }
@@ -383,6 +388,31 @@ static void check_epoch_start(struct history *h)
     sites_on_epoch(h->world, h->last, vxc_fsm_last_failover(h->fsm));
 }
 
+/* Every expired value has either been removed as such, with its event, or is in the backlog. */
+static void check_expiries(struct history *h)
+{
+    struct vxc_fsm_stats stats;
+    uint64_t backlog;
+
+    (void)vxc_fsm_count_expired(h->fsm); /* completes, because it has no work limit */
+    backlog = vxc_fsm_expiry_stats(h->fsm).backlog_rows;
+    vxc_fsm_stats(h->fsm, &stats);
+    h->world->counts.deferred_expiries += h->last->history == h && backlog > 0;
+    if (h->world->access == NULL &&
+        stats.expired_rows_total + backlog != versions_expiries(h->versions)) {
+        sim_violation(h->world,
+                      "expiry: %" PRIu64 " values have expired at entry %" PRIu64 ", but %" PRIu64
+                      " are removed and %" PRIu64 " wait",
+                      versions_expiries(h->versions), h->applied, stats.expired_rows_total,
+                      backlog);
+    }
+}
+
+bool history_has_expired(const struct history *h)
+{
+    return vxc_fsm_has_expired(h->fsm);
+}
+
 static void apply_entry(struct history *h, struct entry *entry)
 {
     const struct vxc_slice bytes = vxc_slice(entry->bytes, entry->size);
@@ -397,6 +427,7 @@ static void apply_entry(struct history *h, struct entry *entry)
     if (vxc_fsm_apply(h->fsm, index, entry->term, bytes, false, 0, NULL, NULL, &err) != 0) {
         sim_violation(h->world, "entry %" PRIu64 " cannot be applied: %s", index, err.text);
     }
+    check_expiries(h);
     if (vxc_fsm_checkpoint_index(h->fsm) == index && !entry->is_checkpoint) {
         h->world->counts.checkpoints++;
         entry->is_checkpoint = true;

@@ -65,4 +65,7 @@ bool history_has_session(struct history *history, uint64_t session);
 uint64_t history_lock_token(struct history *history, uint64_t session, const char *name);
 uint64_t history_digest(struct history *history);
 
+/* Whether expired rows wait for their removal. */
+bool history_has_expired(const struct history *history);
+
 #endif

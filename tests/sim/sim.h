@@ -127,6 +127,7 @@ struct sim_counts {
     X(deltas, "deltas")                                                                            \
     X(held_writes, "held_writes")                                                                  \
     X(paused_turns, "paused_turns")                                                                \
+    X(deferred_expiries, "deferred_expiries")                                                      \
     X(upgrades, "upgrades")                                                                        \
     X(notices, "events")                                                                           \
     X(resyncs, "resyncs")                                                                          \

@@ -1,5 +1,7 @@
 #include "versions.h"
 
+#include "fsm/fsm.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +12,7 @@ struct timeline {
     char name[NAME_MAX_SIZE];
     char key[NAME_MAX_SIZE];
     uint64_t due_ms; /* of a map's value; 0 = lives for ever */
+    bool awaits_expiry_event;
     struct version *versions;
     size_t count, room;
 };
@@ -18,6 +21,7 @@ struct versions {
     struct timeline timelines[TIMELINES_MAX];
     unsigned count;
     uint64_t stamp_ms;
+    uint64_t expiries;
 };
 
 struct versions *versions_create(void)
@@ -88,9 +92,27 @@ void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms)
 
         if (h->due_ms != 0 && h->due_ms <= stamp_ms) {
             h->due_ms = 0;
+            h->awaits_expiry_event = true;
+            v->expiries++;
             add(h, (struct version){.index = index});
         }
     }
+}
+
+uint64_t versions_expiries(const struct versions *v)
+{
+    return v->expiries;
+}
+
+bool versions_note_event(struct versions *v, const struct vxc_event *event)
+{
+    struct timeline *h = find(v, 'm', event->name, event->key);
+    const bool is_awaited = h != NULL && h->awaits_expiry_event;
+
+    if (is_awaited) {
+        h->awaits_expiry_event = false;
+    }
+    return is_awaited || event->type != VXC_EVENT_EXPIRE;
 }
 
 static void put(struct versions *v, struct version at, const struct vxc_command *c)
@@ -99,6 +121,7 @@ static void put(struct versions *v, struct version at, const struct vxc_command 
 
     at.found = true;
     at.value = witness_hash(c->value);
+    h->awaits_expiry_event = false;
     h->due_ms = c->a > 0 ? v->stamp_ms + (uint64_t)c->a : 0;
     add(h, at);
 }

@@ -8,6 +8,11 @@
 struct versions *versions_create(void);
 /* Takes away what is due by `stamp_ms`. */
 void versions_begin_entry(struct versions *versions, uint64_t index, uint64_t stamp_ms);
+/* Values that have expired so far. */
+uint64_t versions_expiries(const struct versions *versions);
+struct vxc_event;
+/* An event of a map. False for an expiry that is early, repeated, or follows a later write. */
+bool versions_note_event(struct versions *versions, const struct vxc_event *event);
 /* A command was carried out. */
 void versions_note(struct versions *versions, uint64_t index, uint32_t position,
                    const struct vxc_command *command, const struct vxc_result *result);
