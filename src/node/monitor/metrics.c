@@ -65,6 +65,8 @@ static const struct metric metrics[] = {
     {"sessions", "gauge", "Open sessions in the cluster.", NULL, "sessions", 1},
     {"locks_held", "gauge", "Locks currently held.", NULL, "locks_held", 1},
     {"locks_waiting", "gauge", "Requests waiting for a lock.", NULL, "locks_waiting", 1},
+    {"expiry_backlog", "gauge", "Expired map entries that wait for their removal and expiry event.",
+     NULL, "expiry_backlog", 1},
     {"registrations", "gauge", "Event bus registrations.", NULL, "registrations", 1},
     {"requests_total", "counter", "Requests received.", NULL, "requests_total", 1},
     {"errors_total", "counter", "Requests that returned an error.", NULL, "errors_total", 1},
