@@ -54,8 +54,10 @@ bool vxc_path_check_turn(struct vxc_client *client)
         check->due_ms = vxc_client_now_ms(client) + VXC_CLIENT_PATH_CHECK_MS;
         return false;
     }
-    const bool leaves = vxc_connect_result(check->fd, 0) != 0 && vxc_core_may_leave(client->core);
+    const bool is_reachable = vxc_connect_result(check->fd, 0) == 0;
+    const bool leaves = !is_reachable && vxc_core_may_leave(client->core);
 
+    vxc_router_note_reachable(&client->router, is_reachable);
     vxc_path_check_stop(client);
     check->due_ms += leaves ? VXC_CLIENT_PATH_CHECK_PAUSE_MS : 0;
     return leaves;

@@ -414,6 +414,7 @@ void vxc_router_found(struct vxc_router *router)
     router->places[router->at].due_ms = 0;
     router->search_began_ms = 0;
     router->was_found = true;
+    router->primary.is_unreachable = false;
     vxc_redirect_clear(&router->redirect);
 }
 

@@ -575,8 +575,8 @@ void vxc_socket_turn(struct vxc_client *client)
     if (rv != 0) {
         disconnect_because(client, rv, err.text);
     } else if (vxc_path_check_turn(client)) {
-        disconnect_unreachable(client, VXC_ETIMEOUT,
-                               "no response from the server, and it accepts no new connection");
+        disconnect_because(client, VXC_ETIMEOUT,
+                           "no response from the server, and it accepts no new connection");
     }
     if (found != NULL) {
         follow_scout(client, found);

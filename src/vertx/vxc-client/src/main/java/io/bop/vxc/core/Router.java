@@ -314,6 +314,7 @@ public final class Router implements ClusterCheck {
 
     /** Records that the current endpoint is serving requests. */
     public void found() {
+        reachability.attempted(at.endpoint, true);
         at.failures = 0;
         at.dueMs = 0;
         searchBeganMs = NEVER;

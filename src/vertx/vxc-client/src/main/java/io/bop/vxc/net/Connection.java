@@ -111,7 +111,7 @@ public final class Connection {
             drop(e, nowMs);
         }
         if (isOpen() && pathCheck.turn(entry.address, nowMs)) {
-            dropUnreachable(VxcError.ETIMEOUT, "the server has not responded, and accepts no new connection", nowMs);
+            drop(VxcError.ETIMEOUT, "the server has not responded, and accepts no new connection", nowMs);
         }
         if (core.isGreeted() || core.isDenied()) {
             kept.closeAll();
@@ -358,7 +358,8 @@ public final class Connection {
 
     private void finishResolve(long nowMs) {
         if (failure != null) {
-            dropUnreachable(VxcError.ECLOSED, failure, nowMs);
+            router.reachability().attempted(router.place(), false);
+            drop(VxcError.ECLOSED, failure, nowMs);
         } else if (nowMs >= dueMs) {
             namesAreSilent = true;
             drop(VxcError.ECLOSED, "timed out resolving the host name", nowMs);
@@ -563,11 +564,6 @@ public final class Connection {
     private void drop(VxcException why, long nowMs) {
         // Each call states the code of a denial by itself.
         drop(why.error(), isDenial(why.error()) ? why.text() : why.getMessage(), nowMs);
-    }
-
-    private void dropUnreachable(VxcError why, String text, long nowMs) {
-        router.reachability().attempted(router.place(), false);
-        drop(why, text, nowMs);
     }
 
     private void keepLink(String primary, long nowMs) {

@@ -55,7 +55,9 @@ final class PathCheck {
             start(address, nowMs);
             return false;
         }
-        boolean leaves = !isAccepted() && core.mayLeave();
+        boolean accepted = isAccepted();
+        boolean leaves = !accepted && core.mayLeave();
+        router.reachability().attempted(router.place(), accepted);
         stop();
         dueMs += leaves ? Limits.PATH_CHECK_PAUSE_MS : 0;
         return leaves;

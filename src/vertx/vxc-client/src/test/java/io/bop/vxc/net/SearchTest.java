@@ -144,6 +144,26 @@ class SearchTest {
         client.startWrite();
         awaitPing();
         assertEquals(Limits.SILENCE_MS, world.until(() -> !client.core.isReady(), 3000));
+        world.pass(100);
+        assertEquals(world.term, second.reportedTerm);
+    }
+
+    @Test
+    void afterAFailedPathCheckTheFullTimeoutAppliesForAWhile() {
+        openSession(false);
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+        expectServedBy(first, Limits.PATH_CHECK_PAUSE_MS - 4000);
+        assertTrue(timeToLeave() >= Limits.SILENCE_MS);
+        expectServedBy(first, 2000);
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+    }
+
+    private long timeToLeave() {
+        first.blackholed = true;
+        awaitPing();
+        long tookMs = world.until(() -> !client.core.isReady(), 3000);
+        first.blackholed = false;
+        return tookMs;
     }
 
     @Test
