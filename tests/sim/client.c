@@ -73,9 +73,29 @@ static void close_needless_parked(struct client *client)
     }
 }
 
+/* ---- kept connections ---- */
+
+static void close_kept(struct client *client, uint64_t node_id)
+{
+    if (client->kept[node_id].conn != NULL) {
+        conn_leave(client->kept[node_id].conn);
+        client->kept[node_id].conn = NULL;
+    }
+}
+
+static void close_all_kept(struct client *client)
+{
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        close_kept(client, id);
+    }
+}
+
 static void give_up(struct client *client, struct vxc_conn *conn, int why)
 {
-    if (!vxc_core_must_park(client->core)) {
+    if (vxc_core_may_keep(client->core)) {
+        client->kept[client->endpoint].conn = conn;
+        client->kept[client->endpoint].sent_bytes = vxc_core_sent_bytes(client->core);
+    } else if (!vxc_core_must_park(client->core)) {
         conn_leave(conn);
     } else if (vxc_core_may_park(client->core, why)) {
         park(client, conn);
@@ -92,6 +112,18 @@ static void plan_tick(struct client *client, uint64_t at_ns);
 static void on_answer(struct world *world, void *subject, uint64_t number);
 static void on_connect_timeout(struct world *world, void *subject, uint64_t number);
 
+static void greet(struct client *client, struct vxc_conn *conn, uint64_t sent_bytes)
+{
+    client->conn = conn;
+    client->kept[client->endpoint].conn = NULL;
+    if (client->world->leases != NULL) {
+        vxc_core_set_hello_ms(client->core, vxc_router_hello_ms(&client->router, true));
+    }
+    vxc_core_on_connected(client->core, client_now_ms(client));
+    vxc_core_set_sent_bytes(client->core, sent_bytes);
+    client_turn(client);
+}
+
 static void begin_connect(struct world *world, void *subject, uint64_t number)
 {
     struct client *client = subject;
@@ -101,6 +133,11 @@ static void begin_connect(struct world *world, void *subject, uint64_t number)
     }
     /* endpoints are called node-<id> */
     client->endpoint = strtoull(vxc_router_place(&client->router)->host + 5, NULL, 10);
+    if (client->kept[client->endpoint].conn != NULL) {
+        greet(client, client->kept[client->endpoint].conn,
+              client->kept[client->endpoint].sent_bytes);
+        return;
+    }
     client->connecting = true;
 
     const uint64_t answer_ns =
@@ -168,12 +205,7 @@ static void on_answer(struct world *world, void *subject, uint64_t number)
     }
     client->connecting = false;
     sim_trace(world, SIM_TRACE_CONNECT, client->number, node->id, 0, 0);
-    client->conn = conn_open(client, node);
-    if (world->leases != NULL) {
-        vxc_core_set_hello_ms(client->core, vxc_router_hello_ms(&client->router, true));
-    }
-    vxc_core_on_connected(client->core, client_now_ms(client));
-    client_turn(client);
+    greet(client, conn_open(client, node), 0);
 }
 
 static void start_grace(struct client *client, uint64_t closed_ms)
@@ -184,6 +216,9 @@ static void start_grace(struct client *client, uint64_t closed_ms)
 
 static void read_close(struct client *client, const struct vxc_conn *conn, uint64_t closed_ms)
 {
+    if (client->kept[conn_node(conn)->id].conn == conn) {
+        client->kept[conn_node(conn)->id].conn = NULL;
+    }
     for (unsigned i = 0; i < client->parked_count; i++) {
         if (client->parked[i] == conn) {
             client->world->counts.parked_closes++;
@@ -298,6 +333,9 @@ void client_turn(struct client *client)
 
     beliefs_check_locks(client);
     close_needless_parked(client);
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
+        close_all_kept(client);
+    }
     load_after_turn(client);
     if (client->world->now_ns < client->stopped_until_ns) {
         plan_tick(client, client->stopped_until_ns);
@@ -354,6 +392,9 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
 {
     struct vxc_error err = {0};
 
+    if (client->kept[conn_node(conn)->id].conn == conn) {
+        close_kept(client, conn_node(conn)->id);
+    }
     if (client->conn != conn) {
         return;
     }
@@ -457,6 +498,7 @@ static void create_core(struct client *client)
 
 void client_restart(struct client *client)
 {
+    close_all_kept(client);
     while (client->parked_count > 0) {
         conn_leave(unpark(client, 0));
     }

@@ -30,8 +30,12 @@ struct client {
 
     struct vxc_conn *parked[VXC_CLIENT_PARKED_MAX]; /* oldest first */
     unsigned parked_count;
-    unsigned peer_closes;   /* by the other side, that started the grace clock */
-    unsigned unread_closes; /* that happened during the current pause */
+    struct {
+        struct vxc_conn *conn; /* NULL = none */
+        uint64_t sent_bytes;
+    } kept[SIM_NODES_MAX + 1]; /* during the search, as in src/client/kept.c; by node id */
+    unsigned peer_closes;      /* by the other side, that started the grace clock */
+    unsigned unread_closes;    /* that happened during the current pause */
 
     struct vxc_conn *conn; /* NULL: none */
     bool connecting;       /* the answer to the latest attempt is on its way */
