@@ -9,6 +9,8 @@
 
 enum { TIMEOUT_MS = 10000, STEP_MS = 100 };
 
+static struct client current, released; /* the teardown of a failed test still uses them */
+
 static void pass(struct world *w, uint64_t ms)
 {
     for (uint64_t i = 0; i < ms; i += STEP_MS) {
@@ -99,40 +101,37 @@ static void a_connection_from_before_the_election_can_resume(void **state)
 {
     struct world *w = *state;
     uint64_t session;
-    struct client c;
 
     inherit(w, &session, 1);
-    client_open(w, &c);
-    assert_false(hello(&c, VXC_FEATURE_SESSION));
+    client_open(w, &current);
+    assert_false(hello(&current, VXC_FEATURE_SESSION));
     w->replica.primary = true; /* but not ready */
-    assert_false(hello(&c, VXC_FEATURE_SESSION));
+    assert_false(hello(&current, VXC_FEATURE_SESSION));
     world_lead(w);
-    assert_true(hello(&c, VXC_FEATURE_SESSION));
-    assert_int_equal(resume_on(&c, session, true), 0);
-    client_close(&c);
+    assert_true(hello(&current, VXC_FEATURE_SESSION));
+    assert_int_equal(resume_on(&current, session, true), 0);
+    client_close(&current);
 }
 
 static void a_delayed_hello_does_not_revive_an_abandoned_connection(void **state)
 {
     struct world *w = *state;
     uint64_t session;
-    struct client c;
 
     inherit(w, &session, 1);
     world_lead(w);
-    client_open(w, &c);
-    assert_true(hello(&c, VXC_FEATURE_PROBE));
+    client_open(w, &current);
+    assert_true(hello(&current, VXC_FEATURE_PROBE));
     world_follow(w, 2);
     world_lead(w);
-    assert_true(hello(&c, 0));
-    assert_int_equal(resume_on(&c, session, true), VXC_EBUSY);
-    client_close(&c);
+    assert_true(hello(&current, 0));
+    assert_int_equal(resume_on(&current, session, true), VXC_EBUSY);
+    client_close(&current);
 }
 
 static void the_cluster_id_is_announced_before_the_members(void **state)
 {
     struct world *w = *state;
-    struct client current, released;
     struct vxc_message m;
 
     client_open(w, &current);

@@ -121,8 +121,9 @@ static void expect_order(struct world *w, const char *order)
     for (size_t i = w->started; i < strlen(order); i++) {
         assert_int_equal(sem_post(&w->released), 0);
     }
-    AWAIT(w, w->started == strlen(order) && !is_queued(w->conns[0]));
+    AWAIT(w, w->started == strlen(order));
     assert_string_equal(w->order, order);
+    AWAIT(w, !is_queued(w->conns[0]));
 }
 
 static void pass(struct world *w, uint64_t ms)
