@@ -112,15 +112,29 @@ int uv_read_stop(uv_stream_t *stream)
 
 int uv_try_write(uv_stream_t *stream, const uv_buf_t *buffer, unsigned count)
 {
-    vxc_check(count == 1);
-    return vxc_host_send(stream->fd, buffer->base, buffer->len);
+    int total = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        const int size =
+            buffer[i].len == 0 ? 0 : vxc_host_send(stream->fd, buffer[i].base, buffer[i].len);
+
+        if (size < 0) {
+            return total > 0 ? total : size;
+        }
+        total += size;
+        if ((size_t)size < buffer[i].len) {
+            break;
+        }
+    }
+    return total;
 }
 
 int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t *buffer, unsigned count,
              void (*on_written)(uv_write_t *, int))
 {
-    vxc_check(count == 1 && stream->write == NULL);
-    request->rest = *buffer;
+    vxc_check(count <= 2 && stream->write == NULL);
+    request->rest[0] = buffer[0];
+    request->rest[1] = count == 2 ? buffer[1] : (uv_buf_t){0};
     request->on_written = on_written;
     stream->write = request;
     return watch(stream);
@@ -128,7 +142,7 @@ int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t *buffer, u
 
 size_t uv_stream_get_write_queue_size(const uv_stream_t *stream)
 {
-    return stream->write == NULL ? 0 : stream->write->rest.len;
+    return stream->write == NULL ? 0 : stream->write->rest[0].len + stream->write->rest[1].len;
 }
 
 static void receive(uv_stream_t *stream)
@@ -144,13 +158,14 @@ static void receive(uv_stream_t *stream)
 static void continue_write(uv_stream_t *stream)
 {
     uv_write_t *request = stream->write;
-    const int size = uv_try_write(stream, &request->rest, 1);
+    uv_buf_t *rest = &request->rest[request->rest[0].len == 0 ? 1 : 0];
+    const int size = uv_try_write(stream, rest, 1);
 
     if (size > 0) {
-        request->rest.base += size;
-        request->rest.len -= (size_t)size;
+        rest->base += size;
+        rest->len -= (size_t)size;
     }
-    if (request->rest.len == 0 || (size < 0 && size != UV_EAGAIN)) {
+    if (uv_stream_get_write_queue_size(stream) == 0 || (size < 0 && size != UV_EAGAIN)) {
         stream->write = NULL;
         (void)watch(stream);
         request->on_written(request, size < 0 ? size : 0);

@@ -35,7 +35,7 @@ typedef struct {
 
 typedef struct uv_write {
     void *data;
-    uv_buf_t rest;
+    uv_buf_t rest[2];
     void (*on_written)(struct uv_write *request, int status);
 } uv_write_t;
 
