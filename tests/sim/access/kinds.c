@@ -175,12 +175,14 @@ void kinds_check_complete(struct world *world)
     for (size_t i = 0; i < count; i++) {
         const uint16_t number = schemas[i].kind;
         const bool is_peer = number >= VXC_KIND_PEER_HELLO && number <= VXC_KIND_PEER_LAST;
+        /* These add no content that needs a permission. */
+        const bool is_transport = number == VXC_KIND_FRAGMENT || number == VXC_KIND_EVENT_RENEWAL;
         const bool is_known = schemas[i].role == VXC_ROLE_EVENT
                                   ? number >= VXC_KIND_EVENT_DATA && number <= VXC_KIND_EVENT_CHANGE
                                   : !vxc_message_is_request(number) ||
                                         (kind_find(number) != NULL && number < SIM_KINDS_MAX);
 
-        if (!is_peer && !is_known) {
+        if (!is_peer && !is_transport && !is_known) {
             sim_violation(world, "access: the model does not know the kind %s: add it to %s",
                           schemas[i].name, "tests/sim/access/kinds.c");
         }
