@@ -38,7 +38,7 @@ vxc map put m k before || give_up 'a value can be put'
 members_elect || give_up 'the cluster has a primary'
 hung=$primary
 touch "$work/hang.$hung"
-# vxc leaves a silent primary after 2.5 s, so a second client waits for the node's own answer.
+# vxc does not show the node's own answer, so a second client waits for it.
 put_at_hung_primary() {
     PYTHONPATH=$repository/tests/lib python3 -c '
 import sys, wire
