@@ -41,11 +41,16 @@ bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t 
 
 void vxc_thread_stand_back(void)
 {
-    /* A sanitizer multiplies the thread's work. At low priority on a busy test machine, one commit
+    /* A sanitizer multiplies the thread's work. At low priority on a busy test machine, a snapshot
      * would take minutes and look like a hang. */
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* of this thread only, on Linux */
 #endif
+    vxc_thread_lower_io_priority();
+}
+
+void vxc_thread_lower_io_priority(void)
+{
     (void)syscall(SYS_ioprio_set, IO_WHO_THREAD, 0,
                   IO_CLASS_BEST_EFFORT << IO_CLASS_SHIFT | IO_LEVEL_LOWEST);
 }

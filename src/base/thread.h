@@ -22,5 +22,7 @@ bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t 
  * as long as any program uses the disk, and so does everything that waits for them: a loop that
  * needs the same page, a commit behind a snapshot, clients under back-pressure. */
 void vxc_thread_stand_back(void);
+/* The same for I/O only. A thread that clients can wait for needs its full share of a busy CPU. */
+void vxc_thread_lower_io_priority(void);
 
 #endif

@@ -282,7 +282,7 @@ static void *storage_thread(void *data)
     struct vxc_store *store = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-store"); /* for people who look at threads */
-    vxc_thread_stand_back();                               /* the log comes first */
+    vxc_thread_lower_io_priority();                        /* the log comes first */
     atomic_store(&store->watch.tid, gettid());
     (void)pthread_mutex_lock(&store->mutex);
     for (;;) {
