@@ -221,8 +221,7 @@ static void time_out(struct vxc_replica *replica, uint64_t time_ms)
     }
 }
 
-/* Has more become durable than the engine knows? Not only poll() moves that: setting the base
- * drains the log too. */
+/* Has more become durable than the engine knows? A compaction polls the log too. */
 static bool has_news(const struct vxc_replica *replica)
 {
     return vxc_log_durable_index(replica->options.log) != replica->durable_index;
@@ -264,18 +263,47 @@ static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_
                        vxc_replica_retention_bytes(replica, base_index));
 }
 
-/* False if there was no space to record it. */
-static bool set_base(struct vxc_replica *replica, const struct vxc_log_base *base,
-                     uint64_t trailing_bytes, uint64_t time_ms)
+static void note_compaction(struct vxc_replica *replica, int rv, const struct vxc_error *err,
+                            uint64_t time_ms)
 {
-    struct vxc_error err = {0};
-    const int rv = vxc_log_set_base(replica->options.log, base, trailing_bytes, &err);
-
     replica->base_retry_ms = rv == 0 ? 0 : time_ms + BASE_RETRY_MS;
     if (rv != 0 && !vxc_is_lack(rv)) {
-        vxc_fatal("cannot compact the Raft log up to entry %" PRIu64 ": %s", base->index, err.text);
+        vxc_fatal("cannot compact the Raft log: %s", err->text);
     }
-    return rv == 0;
+}
+
+/* False while a compaction is still running. A replica that is stopping waits for it. */
+static bool finish_compaction(struct vxc_replica *replica, uint64_t time_ms)
+{
+    struct vxc_log *log = replica->options.log;
+
+    if (!vxc_log_is_compacting(log)) {
+        return true;
+    }
+    struct vxc_error err = {0};
+    const int rv = vxc_log_finish_compaction(
+        log, replica->stopping || VXC_PLANTED(compaction_blocks_loop), &err);
+
+    if (rv == VXC_EBUSY) {
+        return false;
+    }
+    note_compaction(replica, rv, &err, time_ms);
+    if (rv == 0) {
+        vxc_engine_trimmed(replica->engine, time_ms, vxc_log_base(log), vxc_log_first_index(log));
+    }
+    return true;
+}
+
+static void compact(struct vxc_replica *replica, const struct vxc_log_base *base,
+                    uint64_t trailing_bytes, uint64_t time_ms)
+{
+    struct vxc_error err = {0};
+    const int rv = vxc_log_begin_compaction(replica->options.log, base, trailing_bytes, &err);
+
+    if (rv != 0) {
+        note_compaction(replica, rv, &err, time_ms);
+    }
+    (void)finish_compaction(replica, time_ms); /* otherwise a later turn does */
 }
 
 /* Trailing log is dropped as soon as it is not needed or the disk is, even if the base stays. */
@@ -286,7 +314,7 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
     uint64_t keep;
 
     if (time_ms < replica->remote.release_ms || time_ms < replica->base_retry_ms ||
-        replica->disk.hangs) {
+        replica->disk.hangs || vxc_log_is_compacting(log)) {
         return;
     }
     /* A state that is older than the base is replayed from the trailing log. */
@@ -298,8 +326,8 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
     if (keep == 0 && vxc_replica_follower_needs(replica, base.index)) {
         keep = vxc_replica_trailing_bytes(replica);
     }
-    if (vxc_log_exceeds_trailing(log, keep) && set_base(replica, &base, keep, time_ms)) {
-        vxc_engine_dropped(replica->engine, vxc_log_first_index(log));
+    if (vxc_log_exceeds_trailing(log, keep)) {
+        compact(replica, &base, keep, time_ms);
     }
     vxc_replica_check_retention(replica);
 }
@@ -310,7 +338,8 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
     const struct vxc_log_base *synced = &replica->freeze.synced;
     const struct vxc_log *log = replica->options.log;
 
-    if (synced->index <= vxc_log_base(log)->index || time_ms < replica->base_retry_ms) {
+    if (!finish_compaction(replica, time_ms) || synced->index <= vxc_log_base(log)->index ||
+        time_ms < replica->base_retry_ms) {
         return;
     }
     /* After a start, the log is kept until a later entry is synced, so that other members can catch
@@ -327,15 +356,13 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
         return;
     }
     if (replica->disk.hangs) {
-        return; /* it would be waited for */
+        return; /* a shutdown would wait for it */
     }
     if (replica->space.tight && !replica->stopping &&
         vxc_replica_follower_needs(replica, synced->index)) {
         return; /* its disk is probably as full, with no space for an image */
     }
-    if (set_base(replica, synced, trailing_bytes(replica, synced->index), time_ms)) {
-        vxc_engine_trimmed(replica->engine, time_ms, synced, vxc_log_first_index(log));
-    }
+    compact(replica, synced, trailing_bytes(replica, synced->index), time_ms);
 }
 
 /* A query of this turn may have met damage; it was answered with an error, and this is the end. */
@@ -548,6 +575,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     }
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
+    (void)finish_compaction(replica, vxc_replica_now_ms(replica)); /* it waits */
     if (vxc_freeze_sync(&replica->freeze)) {
         vxc_replica_find_remote(replica, vxc_replica_now_ms(replica));
         trim(replica, vxc_replica_now_ms(replica));

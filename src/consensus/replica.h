@@ -16,7 +16,7 @@
  *
  * Rows go to LMDB by size under load and by age when idle, always at an entry boundary (freeze.h).
  * Then the log is cut: the store is synced (vxc_store_sync), the log's base moves up to what it
- * covers (vxc_log_set_base), the engine is told, and whole segments are dropped.
+ * covers (vxc_log_begin_compaction), the engine is told, and whole segments are dropped.
  *
  * An engine error other than a refused submit, damage met while reading, and a failed flush end the
  * process (vxc_fatal) with a report. Without space proposals are refused (VXC_ENOSPC), and the

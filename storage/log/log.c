@@ -66,7 +66,7 @@ int log_base_store(struct vxc_log *log, struct vxc_log_base_record record)
     return rv;
 }
 
-static void record_base(struct vxc_log_base_record *record, const struct vxc_log_base *base)
+void log_record_base(struct vxc_log_base_record *record, const struct vxc_log_base *base)
 {
     record->index = base->index;
     record->term = base->term;
@@ -84,8 +84,7 @@ int log_base_store_first(struct vxc_log *log, struct vxc_log_base_record record,
                                    log->path);
 }
 
-/* The configuration of a base in memory of the log; NULL = no memory. */
-static uint8_t *configuration_copy(const struct vxc_log_base *base)
+uint8_t *log_copy_configuration(const struct vxc_log_base *base)
 {
     size_t size = base->configuration.size;
     uint8_t *configuration = vxc_malloc(size == 0 ? 1 : size);
@@ -101,7 +100,7 @@ static void base_take(struct vxc_log *log, const struct vxc_log_base *base, uint
 {
     log->base = *base;
     log->base.configuration = vxc_slice(configuration, base->configuration.size);
-    record_base(&log->record, &log->base);
+    log_record_base(&log->record, &log->base);
     vxc_free(log->configuration);
     log->configuration = configuration;
 }
@@ -111,13 +110,13 @@ static void base_take(struct vxc_log *log, const struct vxc_log_base *base, uint
 static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
                         struct vxc_log_base_record record)
 {
-    uint8_t *configuration = configuration_copy(base);
+    uint8_t *configuration = log_copy_configuration(base);
     int rv;
 
     if (configuration == NULL) {
         return VXC_ENOMEM;
     }
-    record_base(&record, base);
+    log_record_base(&record, base);
     rv = log_base_store(log, record);
     if (rv == 0) {
         base_take(log, base, configuration);
@@ -127,7 +126,7 @@ static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
     return rv;
 }
 
-static int base_error(const struct vxc_log *log, int rv, struct vxc_error *err)
+int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err)
 {
     return vxc_error_set(err, rv, "%s: cannot write the base record: %s", log->path,
                          rv == VXC_ENOMEM ? "out of memory" : "no space left on the disk");
@@ -207,7 +206,7 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
     }
     base = (struct vxc_log_base){log->record.index, log->record.term,
                                  log->record.configuration_index, log->record.configuration};
-    configuration = configuration_copy(&base);
+    configuration = log_copy_configuration(&base);
     if (configuration == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", log->path);
     }
@@ -305,6 +304,7 @@ static void log_free(struct vxc_log *log)
     }
     (void)pthread_mutex_destroy(&log->base_mutex);
     vxc_free(log->configuration);
+    vxc_free(log->compaction.configuration);
     vxc_free(log->path);
     vxc_free(log);
 }
@@ -541,44 +541,10 @@ uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
            position_of(log, from != NULL ? from : &ix->places[0]);
 }
 
-/* ---- the base moves ---- */
+/* ---- a new base ---- */
 
-/* How many segments from the front hold only entries at or below `index` and exceed the trailing
- * part. Never the current one; a segment begins where the one before has ended. */
-static size_t droppable(const struct vxc_log *log, uint64_t index, uint64_t trailing_bytes)
-{
-    size_t covered = 0;
-    uint64_t kept = 0;
-
-    while (covered + 1 < log->segment_count &&
-           log->segments[covered + 1]->first_index <= index + 1 &&
-           log->segments[covered + 1]->first_sequence <= log->durable_sequence + 1) {
-        covered++;
-    }
-    while (covered > 0 && kept + log->segments[covered - 1]->size <= trailing_bytes) {
-        kept += log->segments[--covered]->size;
-    }
-    return covered;
-}
-
-uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index, uint64_t base_index)
-{
-    uint64_t bytes = 0;
-
-    for (size_t i = droppable(log, base_index, 0);
-         i > 0 && log->segments[i]->first_index > from_index; i--) {
-        bytes += log->segments[i - 1]->size;
-    }
-    return bytes;
-}
-
-bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes)
-{
-    return droppable(log, log->base.index, trailing_bytes) > 0;
-}
-
-static int check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
-                          struct vxc_error *err)
+int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
+                       struct vxc_error *err)
 {
     if (log->read_only) {
         return vxc_error_set(err, VXC_EREADONLY, "%s: opened read-only", log->path);
@@ -591,65 +557,15 @@ static int check_new_base(const struct vxc_log *log, const struct vxc_log_base *
     return 0;
 }
 
-/* Makes durable that the base is a new one and the first `drop` segments are past, then takes the
- * base over. */
-static int move_base(struct vxc_log *log, const struct vxc_log_base *base, size_t drop)
-{
-    struct vxc_log_base_record record;
-    int rv;
-
-    (void)pthread_mutex_lock(&log->base_mutex);
-    record = log->record;
-    record.durable_sequence = log->durable_sequence;
-    if (drop > 0) {
-        record.first_segment = log->segments[drop]->number;
-    }
-    rv = base_replace(log, base, record);
-    (void)pthread_mutex_unlock(&log->base_mutex);
-    return rv;
-}
-
-int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint64_t trailing_bytes,
-                     struct vxc_error *err)
-{
-    uint64_t term = vxc_log_term(log, base->index);
-    size_t drop;
-    int rv = check_new_base(log, base, err);
-
-    if (rv != 0) {
-        return rv;
-    }
-    if (base->index < log->base.index || base->index > log->durable_index || term != base->term) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "%s: new base %" PRIu64 " (term %" PRIu64
-                             ") is not a durable entry at or after base %" PRIu64
-                             " (durable index %" PRIu64 ", term in the log %" PRIu64 ")",
-                             log->path, base->index, base->term, log->base.index,
-                             log->durable_index, term);
-    }
-    drop = droppable(log, base->index, trailing_bytes);
-    rv = move_base(log, base, drop);
-    if (rv != 0) {
-        return base_error(log, rv, err);
-    }
-    if (drop > 0) {
-        log_read_reset(log);
-        log_segment_drop(log, drop);
-        log->first_index = log->segments[0]->first_index;
-        vxc_log_index_drop(&log->index, log->first_index, log->segments[0]->number);
-        log_segment_upkeep(log);
-    }
-    return 0;
-}
-
 int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct vxc_error *err)
 {
     struct vxc_log_base_record record;
-    int rv = check_new_base(log, base, err);
+    int rv = log_check_new_base(log, base, err);
 
     if (rv != 0) {
         return rv;
     }
+    vxc_check(!vxc_log_is_compacting(log));
     log_unit_forget_waiting(log);
     log_settle(log);
     (void)pthread_mutex_lock(&log->base_mutex);
@@ -663,7 +579,7 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
     rv = base_replace(log, base, record);
     (void)pthread_mutex_unlock(&log->base_mutex);
     if (rv != 0) {
-        return base_error(log, rv, err);
+        return log_base_error(log, rv, err);
     }
     while (log->units_end > log->units_begin) {
         log_unit_pop(log);

@@ -145,13 +145,16 @@ uint64_t vxc_log_memory_bytes(const struct vxc_log *log);
  * VXC_EINVAL at or below the base; VXC_ENOSPC leaves the log unchanged. */
 int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err);
 
-/* Records that the synced state covers `base` (durable record first), then drops whole segments at
- * or below it, keeping a trailing part of at most trailing_bytes. The base must be a durable entry
- * at or above the old base (VXC_EINVAL else); its configuration is copied. Needs no disk space,
- * except on a file system that writes elsewhere. VXC_ENOSPC and VXC_ENOMEM leave the log as it
- * is. */
-int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint64_t trailing_bytes,
-                     struct vxc_error *err);
+/* Starts to record, in the background, that the synced state covers `base`. That must be a durable
+ * entry at or above the old base (VXC_EINVAL else); its configuration is copied. Needs no disk
+ * space, except on a file system that writes elsewhere. One compaction runs at a time. */
+int vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *base,
+                             uint64_t trailing_bytes, struct vxc_error *err);
+bool vxc_log_is_compacting(const struct vxc_log *log);
+/* Once the record is durable, moves the base and drops whole segments at or below it, keeping at
+ * most trailing_bytes of them. Without `wait`, returns VXC_EBUSY until then; vxc_log_fd() signals
+ * the completion. VXC_ENOSPC and VXC_ENOMEM end the compaction and leave the log as it is. */
+int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *err);
 
 /* The trailing_bytes that keep the entries from `from_index` on, with the base at `base_index`. */
 uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index,

@@ -120,6 +120,15 @@ struct log_reader {
     uint32_t record_offset; /* … and its place in the unit */
 };
 
+struct compaction_job {
+    struct vxc_log_job job;
+    struct vxc_log_base base;
+    uint8_t *configuration; /* owned, for that base; NULL = no compaction has begun */
+    size_t drop;            /* segments */
+    uint64_t first_segment, durable_sequence;
+    bool is_running;
+};
+
 struct vxc_log {
     /* depends on */
     char *path;
@@ -136,6 +145,7 @@ struct vxc_log {
     struct vxc_log_base_record record;
     struct vxc_log_base base;
     uint8_t *configuration; /* owned; base and record point to it */
+    struct compaction_job compaction;
     /* what the log holds */
     uint64_t first_index;
     uint64_t last_index, last_term;
@@ -303,6 +313,12 @@ void log_prefetch_deinit(struct vxc_log *log);
 int log_recover(struct vxc_log *log, struct vxc_error *err);
 
 /* ---- log.c ---- */
+int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
+                       struct vxc_error *err);
+/* NULL = out of memory. */
+uint8_t *log_copy_configuration(const struct vxc_log_base *base);
+void log_record_base(struct vxc_log_base_record *record, const struct vxc_log_base *base);
+int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err);
 /* Stores `record` under the next sequence and takes it over; base_mutex is held. VXC_ENOSPC leaves
  * log->record as it is. */
 int log_base_store(struct vxc_log *log, struct vxc_log_base_record record);

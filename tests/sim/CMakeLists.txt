@@ -11,7 +11,7 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
     ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
-target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_set_base -Wl,--wrap=vxc_store_collect)
+target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect)
 
 add_executable(vxc-sim)
 target_link_libraries(vxc-sim PRIVATE simulator)

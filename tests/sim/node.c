@@ -133,11 +133,12 @@ _Noreturn void node_end_now(enum node_end kind)
     longjmp(node->end, 1);
 }
 
-__typeof__(vxc_log_set_base) __real_vxc_log_set_base, __wrap_vxc_log_set_base;
+__typeof__(vxc_log_begin_compaction) __real_vxc_log_begin_compaction,
+    __wrap_vxc_log_begin_compaction;
 
 /* One turn can apply entries and trim them from the log, so the witness reads them first. */
-int __wrap_vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base,
-                            uint64_t trailing_bytes, struct vxc_error *err)
+int __wrap_vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *base,
+                                    uint64_t trailing_bytes, struct vxc_error *err)
 {
     struct node *node = node_current;
 
@@ -146,7 +147,7 @@ int __wrap_vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base
         witness_look(node->world, node);
         node_current = node;
     }
-    return __real_vxc_log_set_base(log, base, trailing_bytes, err);
+    return __real_vxc_log_begin_compaction(log, base, trailing_bytes, err);
 }
 
 /* ---- turns ---- */

@@ -618,7 +618,7 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
             }
             vxc_freeze_logged(&world.replica->freeze, 100 * VXC_MIB);
         }
-        for (int turn = 0; turn < 4; turn++) { /* a sync may be under way, and one follow */
+        for (int turn = 0; turn < 6; turn++) { /* up to two syncs and their compactions */
             world_turn(&world, 50);
             vxc_store_wait(world.store);
         }

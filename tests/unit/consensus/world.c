@@ -5,9 +5,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "consensus/replica_internal.h"
+#include "storage/log/log_internal.h"
 
 #include <glob.h>
 #include <poll.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -452,6 +454,25 @@ static void sync_log(struct world *world)
     }
 }
 
+/* Compactions, and reads of entries for a peer, must not depend on the speed of a thread. */
+static void await_log_threads(struct world *world)
+{
+    struct vxc_replica *replica = world->replica;
+
+    while (world->log->compaction.is_running) {
+        (void)sched_yield();
+        vxc_replica_on_log(replica);
+    }
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        const struct vxc_peer_message *first = vxc_outbox_first(&replica->peers[i]->outbox);
+
+        while (first != NULL && vxc_outbox_is_range(first) &&
+               !vxc_log_prefetch(world->log, first->engine.append.prev_index + 1)) {
+            (void)sched_yield();
+        }
+    }
+}
+
 void world_turn(struct world *world, uint64_t ms)
 {
     uint64_t wait_ms = vxc_replica_turn(world->replica);
@@ -463,6 +484,7 @@ void world_turn(struct world *world, uint64_t ms)
     }
     if (world->options.lockstep) {
         sync_log(world);
+        await_log_threads(world);
         vxc_replica_on_log(world->replica);
         wait_ms = 0;
     }

@@ -1,4 +1,5 @@
 /* Installing an image: a process killed at any step leaves the old node or the new one, whole. */
+#include "log_compact.h"
 #include "state_model.h"
 
 #include <dirent.h>
@@ -261,7 +262,7 @@ static struct vxc_log *open_trimmed_log(const struct fixture *f, uint64_t count)
             vxc_log_append(log, i, 2, VXC_LOG_COMMAND, vxc_slice(payload, sizeof payload)), 0);
         vxc_log_sync(log);
     }
-    assert_int_equal(vxc_log_set_base(log, &base, SEGMENT, &err), 0);
+    assert_int_equal(compact_and_wait(log, &base, SEGMENT, &err), 0);
     assert_in_range(vxc_log_first_index(log), 2, base.index - 1); /* a trailing part is left */
     return log;
 }

@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "log_compact.h"
 #include "storage/log/log.h"
 
 enum { NODE = 7, PATH_SIZE = 512 };

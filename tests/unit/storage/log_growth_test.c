@@ -106,7 +106,7 @@ static void compact(void)
     do {
         const struct vxc_log_base base = {.index = vxc_log_durable_index(f.log), .term = 1};
 
-        assert_int_equal(vxc_log_set_base(f.log, &base, 0, NULL), 0);
+        assert_int_equal(compact_and_wait(f.log, &base, 0, NULL), 0);
         (void)vxc_log_flush(f.log);
         skipped_us += stats().no_space ? 100000 : 0; /* until the next attempt */
         turn();

@@ -75,7 +75,7 @@ static void a_recycled_segment_is_awaited(void **state)
     while (log->stats.recycled_total < 3) {
         append(log);
         const struct vxc_log_base base = {.index = vxc_log_last_index(log), .term = 1};
-        assert_int_equal(vxc_log_set_base(log, &base, 0, NULL), 0);
+        assert_int_equal(compact_and_wait(log, &base, 0, NULL), 0);
     }
     assert_current_segment_is_awaited(log);
 }

@@ -125,7 +125,7 @@ static void trailing_bytes_keep_exactly_the_segments_from_an_entry_on(void **sta
     for (uint64_t index = 1; index <= ENTRIES; index += 97) {
         const uint64_t bytes = vxc_log_trailing_bytes(log, index, base.index);
 
-        assert_int_equal(vxc_log_set_base(log, &base, bytes, &err), 0);
+        assert_int_equal(compact_and_wait(log, &base, bytes, &err), 0);
         assert_true(vxc_log_first_index(log) <= index);
         assert_false(vxc_log_exceeds_trailing(log, bytes));
         assert_int_equal(vxc_log_trailing_bytes(log, 0, base.index), bytes);

@@ -210,7 +210,7 @@ static void damage_is_reported_or_harmless(void **state)
         if (made % 2 == 1) {
             base.index = 1 + random_next(&seed) % vxc_log_last_index(log);
             base.term = vxc_log_term(log, base.index);
-            assert_int_equal(vxc_log_set_base(log, &base, 0, NULL), 0);
+            assert_int_equal(compact_and_wait(log, &base, 0, NULL), 0);
         }
         first = vxc_log_first_index(log);
         last = vxc_log_last_index(log);
@@ -536,7 +536,7 @@ static void live(struct vxc_log *log, struct sim *sim, uint64_t *term)
         struct vxc_log_base base = {.index = old};
         base.index += durable > old ? random_next(seed) % (durable - old) : 0;
         base.term = vxc_log_term(log, base.index);
-        assert_int_equal(vxc_log_set_base(log, &base, random_next(seed) % 100000, NULL), 0);
+        assert_int_equal(compact_and_wait(log, &base, random_next(seed) % 100000, NULL), 0);
         return;
     }
     case 2:
@@ -801,7 +801,7 @@ static int fill_the_disk(const char *path)
     }
     base.index = refused - 2; /* the way out: the base moves, segments go */
     base.term = 1;
-    if (vxc_log_set_base(log, &base, 0, NULL) != 0) {
+    if (compact_and_wait(log, &base, 0, NULL) != 0) {
         return 4;
     }
     for (int i = 0; i < TEST_HANG_MS / 5 && vxc_log_durable_index(log) < refused + 20; i++) {

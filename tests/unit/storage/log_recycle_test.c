@@ -50,7 +50,7 @@ static void compact(struct context *c)
 {
     const struct vxc_log_base base = {.index = vxc_log_last_index(c->log), .term = 1};
 
-    assert_int_equal(vxc_log_set_base(c->log, &base, 0, NULL), 0);
+    assert_int_equal(compact_and_wait(c->log, &base, 0, NULL), 0);
 }
 
 static struct vxc_log_stats stats_of(const struct context *c)

@@ -37,7 +37,7 @@ static void a_log_without_segments_survives_restarts(void **state)
         vxc_log_sync(log);
     }
     assert_int_equal(vxc_log_durable_index(log), DURABLE_ENTRIES);
-    assert_int_equal(vxc_log_set_base(log, &base, 0, NULL), 0);
+    assert_int_equal(compact_and_wait(log, &base, 0, NULL), 0);
     assert_int_equal(vxc_log_first_index(log), DURABLE_ENTRIES + 1);
     vxc_log_close(log);
     disk_is_full = false;
@@ -71,7 +71,7 @@ static void a_dropped_segment_does_not_stay_open(void **state)
     vxc_log_release(log, DURABLE_ENTRIES);
     entries_are_right(log, 1, 1);
     assert_true(log->reader.fd >= 0);
-    assert_int_equal(vxc_log_set_base(log, &base, 0, NULL), 0);
+    assert_int_equal(compact_and_wait(log, &base, 0, NULL), 0);
     assert_true(log->reader.fd < 0);
     entries_are_right(log, DURABLE_ENTRIES, DURABLE_ENTRIES);
     vxc_log_close(log);

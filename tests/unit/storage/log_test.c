@@ -230,7 +230,7 @@ static void write_until_killed(struct context *c, int pipe_fd, uint64_t seed)
         vxc_log_release(log, durable);
         base.term = vxc_log_term(log, base.index);
         if (random_next(&seed) % 16 == 0 && base.index > 0) {
-            (void)vxc_log_set_base(log, &base, 65536, NULL);
+            (void)compact_and_wait(log, &base, 65536, NULL);
         }
         if (write(pipe_fd, &durable, sizeof durable) != (ssize_t)sizeof durable) {
             _exit(1);
@@ -334,7 +334,7 @@ static void recovery_knows_the_segments_that_a_truncation_has_emptied(void **sta
     assert_int_equal(vxc_log_truncate(log, 5, NULL), 0);
     fill(log, 2, 2, 10);
     log = reopen(c, log);
-    assert_int_equal(vxc_log_set_base(log, &(struct vxc_log_base){.index = 5, .term = 2}, 0, NULL),
+    assert_int_equal(compact_and_wait(log, &(struct vxc_log_base){.index = 5, .term = 2}, 0, NULL),
                      0);
     assert_int_equal(vxc_log_first_index(log), 5);
     log = reopen(c, log);
@@ -377,19 +377,19 @@ static void a_base_drops_whole_segments_and_keeps_a_trailing_part(void **state)
     }
     base.index = 201;
     base.term = 2;
-    assert_int_equal(vxc_log_set_base(log, &base, 0, &err), VXC_EINVAL); /* not there */
+    assert_int_equal(compact_and_wait(log, &base, 0, &err), VXC_EINVAL); /* not there */
     base.index = 150;
     base.term = 1;
-    assert_int_equal(vxc_log_set_base(log, &base, 0, &err), VXC_EINVAL); /* another term */
+    assert_int_equal(compact_and_wait(log, &base, 0, &err), VXC_EINVAL); /* another term */
     base.term = 2;
-    assert_int_equal(vxc_log_set_base(log, &base, 3 * 65536, &err), 0);
+    assert_int_equal(compact_and_wait(log, &base, 3 * 65536, &err), 0);
     first = vxc_log_first_index(log);
     assert_in_range(first, 150 - 4 * 7, 150 - 3 * 7 + 1);
     entries_are_right(log, first, 200);
     assert_int_equal(vxc_log_term(log, first - 1), 0);
     assert_int_equal(vxc_log_truncate(log, 150, &err), VXC_EINVAL);
     base.index = 190;
-    assert_int_equal(vxc_log_set_base(log, &base, 0, &err), 0);
+    assert_int_equal(compact_and_wait(log, &base, 0, &err), 0);
     assert_in_range(vxc_log_first_index(log), 184, 191);
     log = reopen(c, log);
     assert_int_equal(vxc_log_base(log)->index, 190);

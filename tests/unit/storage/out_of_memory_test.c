@@ -41,7 +41,7 @@ static int fill_log(struct log_world *w, struct vxc_log *log)
 
         vxc_log_release(log, ENTRIES);
         rv = vxc_log_get(log, ENTRIES - 1, &entry, &err);
-        rv = rv != 0 ? rv : vxc_log_set_base(log, &base, SEGMENT_SIZE, &err);
+        rv = rv != 0 ? rv : compact_and_wait(log, &base, SEGMENT_SIZE, &err);
         rv = rv != 0 ? rv : vxc_log_truncate(log, ENTRIES, &err);
         *w->durable = rv == 0 ? ENTRIES - 1 : *w->durable;
     }
