@@ -574,9 +574,35 @@
 #define VXC_STATE_STALL_MS_MIN 10000u
 /* ms after which a commit is observed closely; most have finished by then */
 #define VXC_STATE_WATCH_MS 2000u
-/* Election timeouts that a node whose state file hangs leaves to the others: enough for several
- * split votes. */
-#define VXC_STATE_ABSTENTIONS_MAX 6u
+
+/* ---- degraded members and overload ---- */
+/* ms for which a member reports its highest delays, at least: longer than a handover takes */
+#define VXC_DELAY_PEAK_MS 2500u
+/* Times by which a follower must be faster to get the role; similar disks differ by less. */
+#define VXC_HANDOVER_SPEEDUP_MIN 4u
+/* Bytes of headroom that it needs if the primary has none: twice what the largest write needs. */
+#define VXC_HANDOVER_HEADROOM_MIN (32ull * VXC_MIB)
+/* ms until a handover on trial is repeated. The hold-off doubles, unless the member has not given
+ * up the role for VXC_HANDOVER_QUIET_TIMES as long. */
+#define VXC_HANDOVER_HOLD_MS_MIN 15000u
+#define VXC_HANDOVER_HOLD_MS_MAX 600000u
+#define VXC_HANDOVER_QUIET_TIMES 8u
+/* Clients that must fail to reach the primary before its role moves: one may be misconfigured. */
+#define VXC_STRANDED_CLIENTS_MIN 2u
+/* Bytes per second at which a large value must reach a quorum: a minute for the largest. */
+#define VXC_PEER_BYTES_PER_S_MIN (256u * VXC_KIB)
+/* At this interval a report has bytes added to fill an Ethernet frame. A primary whose network
+ * drops full packets then loses its quorum, instead of serving only small requests. */
+#define VXC_PEER_PADDING_MS   1000u
+#define VXC_PEER_PADDING_SIZE 1500u
+/* ms of work in the write queue: above a round trip between voters, far below a request timeout */
+#define VXC_QUEUE_DELAY_MS_MIN 250u
+#define VXC_QUEUE_DELAY_MS_MAX 1000u
+/* Bytes that it takes regardless of the throughput: one socket read, or 250 ms at 1 MB/s. */
+#define VXC_QUEUE_BYTES_MIN (256u * VXC_KIB)
+/* Percent of the memory for uncommitted changes that heavy writers may use. The rest keeps light
+ * writers running until the commit is complete. */
+#define VXC_COMMIT_CONGESTED_PERCENT 75
 
 /* ---- options of the daemon ---- */
 #define VXC_PING_INTERVAL_MS_DEFAULT    20000u /* VERTX_CLUSTER_PING_INTERVAL */

@@ -109,6 +109,9 @@ static uint64_t turn_of_peer(struct vxc_cluster *c, struct peer *peer, uint64_t 
 {
     const bool is_known = vxc_peer_next_address(peer)[0] != '\0';
 
+    if (peer->in != NULL && vxc_cluster_has_replica(c)) {
+        vxc_link_send_urgent(peer->in);
+    }
     if (peer->out == NULL && now_ms >= peer->dial_ms && is_known) {
         vxc_peer_dial(c, peer);
     }

@@ -250,6 +250,9 @@ void vxc_link_opened(struct link *link);
 /* ---- link_traffic.c ---- */
 
 void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
+void vxc_link_on_part(void *data, struct vxc_conn *conn);
+/* Incoming and open: sends the replica's urgent message in the direction that has no backlog. */
+void vxc_link_send_urgent(struct link *link);
 /* Appends a message to the connection. */
 int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
 int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);

@@ -90,6 +90,24 @@ static void fill_engine(const struct vxc_engine_message *m, struct vxc_message *
     }
 }
 
+static void fill_report(const struct vxc_peer_report *report, struct vxc_message *out)
+{
+    static const uint8_t padding[VXC_PEER_PADDING_SIZE];
+
+    out->kind = VXC_KIND_PEER_REPORT;
+    out->peer_report = (struct vxc_msg_peer_report){
+        .term = report->term,
+        .impairment = (uint8_t)report->impairment,
+        .resigned_for = (uint8_t)report->resigned_for,
+        .log_ms = report->log_ms,
+        .apply_ms = report->apply_ms,
+        .commit_ms = report->commit_ms,
+        .stranded = report->stranded,
+        .headroom_bytes = report->headroom_bytes,
+        .padding = vxc_slice(padding, report->is_padded ? sizeof padding : 0),
+    };
+}
+
 int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out)
 {
     struct vxc_message m;
@@ -123,6 +141,9 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
     case VXC_PEER_LACK:
         m.kind = VXC_KIND_PEER_LACK;
         m.peer_lack.code = message->lack.code;
+        break;
+    case VXC_PEER_REPORT:
+        fill_report(&message->report, &m);
         break;
     case VXC_PEER_DISK_FULL:
         m.kind = VXC_KIND_PEER_DISK_FULL;
@@ -181,6 +202,28 @@ static void take_image(const struct vxc_msg_peer_image *m, struct vxc_engine_mes
     out->image.configuration = m->configuration;
 }
 
+/* One of a later release counts as the most severe. */
+static enum vxc_impairment take_impairment(uint8_t number)
+{
+    return number < VXC_IMPAIRMENT_COUNT ? (enum vxc_impairment)number : VXC_IMPAIRED_STOPPING;
+}
+
+static void take_report(const struct vxc_msg_peer_report *m, struct vxc_peer_message *out)
+{
+    out->type = VXC_PEER_REPORT;
+    out->report = (struct vxc_peer_report){
+        .term = m->term,
+        .impairment = take_impairment(m->impairment),
+        .resigned_for = take_impairment(m->resigned_for),
+        .log_ms = m->log_ms,
+        .apply_ms = m->apply_ms,
+        .commit_ms = m->commit_ms,
+        .stranded = m->stranded,
+        .headroom_bytes = m->headroom_bytes,
+        .is_padded = m->padding.size > 0,
+    };
+}
+
 int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t peer,
                             struct vxc_engine_entry *entries, struct vxc_peer_message *out)
 {
@@ -189,7 +232,7 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 
-    if ((kind < VXC_KIND_PEER_DISK_FULL || kind > VXC_KIND_PEER_LOG ||
+    if ((kind < VXC_KIND_PEER_DISK_FULL || kind > VXC_KIND_PEER_REPORT ||
          kind == VXC_KIND_PEER_FENCE) &&
         (kind < VXC_KIND_PEER_APPEND || kind > VXC_KIND_PEER_IMAGE ||
          kind == VXC_KIND_PEER_MEMBERS)) {
@@ -258,6 +301,9 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     case VXC_KIND_PEER_DISK_FULL:
         out->type = VXC_PEER_DISK_FULL;
         out->disk_full.free_bytes = m.peer_disk_full.free_bytes;
+        return 0;
+    case VXC_KIND_PEER_REPORT:
+        take_report(&m.peer_report, out);
         return 0;
     case VXC_KIND_PEER_IMAGE:
         take_image(&m.peer_image, engine);

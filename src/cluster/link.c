@@ -135,6 +135,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
         .data = link,
         .on_open = on_open,
         .on_frame = vxc_link_on_frame,
+        .on_part = vxc_link_on_part,
         .on_close = on_close,
         .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX,
     };

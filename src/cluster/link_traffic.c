@@ -5,7 +5,11 @@
 
 #include <stdio.h>
 
-enum { WATCH_MS = 100 }; /* between checks of a link's progress, which cost a system call */
+enum {
+    WATCH_MS = 100, /* between checks of a link's progress, which cost a system call */
+    /* From this version of the protocol, a node reads urgent messages on the link that it dialed. */
+    URGENT_VERSION = 7,
+};
 
 static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags,
                       uint32_t request_id)
@@ -119,7 +123,6 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
     struct vxc_peer_message message;
     int rv;
 
-    note_heard(link);
     if (frame->kind == VXC_KIND_PEER_MEMBERS) {
         vxc_link_take_members(link, frame->payload);
         return;
@@ -161,9 +164,24 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     if (link->state != LINK_OPEN) {
         vxc_link_on_handshake(link, frame);
     } else if (!link->outgoing) {
+        note_heard(link);
+        on_peer_message(link, frame);
+    } else if (link->other.version >= URGENT_VERSION &&
+               (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW)) {
         on_peer_message(link, frame);
     } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* the reason of an end that follows */
         vxc_link_end(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
+    }
+}
+
+void vxc_link_on_part(void *data, struct vxc_conn *conn)
+{
+    struct link *link = data;
+
+    (void)conn;
+    if (link->state == LINK_OPEN && !link->outgoing && vxc_cluster_has_replica(link->cluster)) {
+        note_heard(link);
+        vxc_replica_receive_part(link->cluster->replica, link->peer->id);
     }
 }
 
@@ -223,6 +241,16 @@ void vxc_link_pump(struct link *link)
         if (rv != 0) { /* it is lost, and with it the order */
             vxc_link_end(link, rv, vxc_strerror(rv), false);
         }
+    }
+}
+
+void vxc_link_send_urgent(struct link *link)
+{
+    struct vxc_peer_message message;
+
+    if (link->other.version >= URGENT_VERSION && vxc_conn_outbound_bytes(link->conn) == 0 &&
+        vxc_replica_next_urgent(link->cluster->replica, link->peer->id, &message)) {
+        (void)send_peer_message(link, &message); /* it is repeated */
     }
 }
 

@@ -174,6 +174,9 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms);
 int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
                        const struct vxc_engine_message *message);
 
+/* A leader counts `peer` as responsive, although it has acknowledged nothing new. */
+void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
+
 /* Hands the primaryship to `id` (0: to the best voter there is). Until that succeeds, or an
  * election timeout has passed, nothing can be submitted. VXC_ENOTPRIMARY, VXC_EINVAL: no other
  * voter, or not this one. */

@@ -295,6 +295,14 @@ static void receive_response(struct vxc_engine *engine, uint64_t now_ms,
     receive_append_result(engine, now_ms, &message);
 }
 
+void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
+{
+    struct vxc_engine_message repeated = {.peer = peer, .term = vxc_engine_term(engine)};
+
+    repeated.append_result.last_index = vxc_engine_match_index(engine, peer);
+    receive_append_result(engine, now_ms, &repeated);
+}
+
 /* G10: at each timeout, a leader takes a member for unreachable if it was silent since the last
  * one. That is only a heartbeat ago when the cluster is idle or some member is down. The leader
  * then pauses and resends all that is in flight, although on a long link one lost packet causes
@@ -306,13 +314,11 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
 
     for (unsigned i = 0; raft->state == RAFT_LEADER && i < raft->configuration.n; i++) {
         const struct raft_server *member = &raft->configuration.servers[i];
-        struct vxc_engine_message repeated = {.peer = member->id, .term = raft->current_term};
 
-        repeated.append_result.last_index = vxc_engine_match_index(engine, member->id);
         if (member->role == RAFT_STANDBY && engine->responses[i].id == member->id &&
             now_ms < engine->responses[i].heard_ms + engine->options.election_timeout_ms &&
-            repeated.append_result.last_index != 0 && !VXC_PLANTED(g10_standby_paused)) {
-            receive_append_result(engine, now_ms, &repeated);
+            vxc_engine_match_index(engine, member->id) != 0 && !VXC_PLANTED(g10_standby_paused)) {
+            vxc_engine_note_contact(engine, now_ms, member->id);
         }
     }
 }

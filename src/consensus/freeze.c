@@ -261,18 +261,39 @@ void vxc_freeze_by_size(struct vxc_freeze *freeze)
     }
 }
 
-bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
+/* The rows behind the running commit. Checkpoints split them, and add no space. */
+static struct vxc_table_stats waiting_rows(const struct vxc_freeze *freeze)
 {
     struct vxc_table_stats stats;
 
+    vxc_table_stats(freeze->table, &stats);
+    stats.dirty_rows += stats.queued_rows;
+    stats.dirty_bytes += stats.queued_bytes;
+    stats.frozen_bytes -= stats.queued_bytes;
+    return stats;
+}
+
+bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
+{
     if (!vxc_table_freezing(freeze->table) || freeze->no_space) {
         return false;
     }
-    vxc_table_stats(freeze->table, &stats);
-    stats.dirty_rows += stats.queued_rows; /* checkpoints split the waiting rows, and add no room */
-    stats.dirty_bytes += stats.queued_bytes;
-    stats.frozen_bytes -= stats.queued_bytes;
+    const struct vxc_table_stats stats = waiting_rows(freeze);
+
     return fills_commit(freeze, &stats);
+}
+
+bool vxc_freeze_is_congested(const struct vxc_freeze *freeze, uint64_t rows, uint64_t bytes)
+{
+    if (!vxc_freeze_awaits_disk(freeze)) {
+        return false;
+    }
+    struct vxc_table_stats stats = waiting_rows(freeze);
+
+    stats.dirty_rows = (stats.dirty_rows + rows) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
+    stats.dirty_bytes = (stats.dirty_bytes + bytes) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
+    return (vxc_table_freezing(freeze->table) && fills_commit(freeze, &stats)) ||
+           vxc_freeze_admission_percent(freeze) <= 2 * (100 - VXC_COMMIT_CONGESTED_PERCENT);
 }
 
 static void start_sync(struct vxc_freeze *freeze)

@@ -134,6 +134,8 @@ void vxc_freeze_by_size(struct vxc_freeze *freeze);
 bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze);
 /* Whether deleting this many scattered rows would fill a commit. */
 bool vxc_freeze_deletes_fill_commit(const struct vxc_freeze *freeze, uint64_t rows);
+/* Whether it is close to that, or to another limit, with so many more changes. */
+bool vxc_freeze_is_congested(const struct vxc_freeze *freeze, uint64_t rows, uint64_t bytes);
 /* Collects what the store has finished. */
 void vxc_freeze_collect(struct vxc_freeze *freeze);
 

@@ -24,12 +24,38 @@ enum vxc_peer_message_type {
     VXC_PEER_FAILOVER = 11,
     VXC_PEER_LOG_WANT = 12, /* replica_adopt.c */
     VXC_PEER_LOG = 13,      /* `engine` is an append, with the term of the sender's last entry */
+    VXC_PEER_REPORT = 14,   /* replica_fitness.c */
 };
+
+/* Why a member could not serve as the primary, in order of severity. The numbers are sent. */
+enum vxc_impairment {
+    VXC_UNIMPAIRED,
+    VXC_IMPAIRED_CLIENTS,
+    VXC_IMPAIRED_REPLICATION,
+    VXC_IMPAIRED_APPLY,
+    VXC_IMPAIRED_STATE,
+    VXC_IMPAIRED_LOG,
+    VXC_IMPAIRED_SPACE,
+    VXC_IMPAIRED_STOPPING,
+    VXC_IMPAIRMENT_COUNT,
+};
+
+extern const struct vxc_impairment_info {
+    const char *name; /* in the status and the server log */
+    const char *text;
+} vxc_impairments[VXC_IMPAIRMENT_COUNT];
 
 /* docs/reference/peer-protocol.md describes these fields. UINT64_MAX means absent. */
 struct vxc_peer_lag {
     uint64_t term, nonce, asked_ms, confirmed_ms;
     uint32_t round_trip_ms;
+};
+
+struct vxc_peer_report {
+    uint64_t term, headroom_bytes;
+    uint32_t log_ms, apply_ms, commit_ms, stranded;
+    enum vxc_impairment impairment, resigned_for;
+    bool is_padded;
 };
 
 struct vxc_peer_lag_result {
@@ -83,6 +109,7 @@ struct vxc_peer_message {
         struct {
             uint64_t prev_index;
         } log_want;
+        struct vxc_peer_report report;
         struct vxc_peer_lag lag;
         struct vxc_peer_lag_result lag_result;
         struct vxc_peer_survey survey;

@@ -136,7 +136,9 @@ void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, ui
     proposals->entries[slot].term = term;
     proposals->entries[slot].count = proposals->open_count;
     proposals->entries[slot].bytes = bytes;
+    proposals->entries[slot].ops = proposals->open_ops;
     proposals->entries_tail++;
+    proposals->submitted_ops += proposals->open_ops;
     proposals->submitted_bytes += bytes;
     begin_open(proposals);
 }
@@ -168,6 +170,8 @@ void vxc_proposals_done(struct vxc_proposals *proposals)
     vxc_check(vxc_proposals_in_flight(proposals) > 0);
     proposals->waiting_head += proposals->entries[slot].count;
     proposals->submitted_bytes -= proposals->entries[slot].bytes;
+    proposals->submitted_ops -= proposals->entries[slot].ops;
+    proposals->done_bytes += proposals->entries[slot].bytes;
     proposals->entries_head++;
     if (proposals->waiting_head == proposals->waiting_tail) {
         /* Back to the ring's first pages, which are in the cache and in memory already. */

@@ -50,11 +50,12 @@ struct vxc_proposals {
     struct vxc_proposal **waiting;
     uint64_t waiting_head, waiting_tail; /* ever taken, ever added; the open entry's are the last */
     struct {
-        uint64_t index, term, bytes;
+        uint64_t index, term, bytes, ops;
         uint32_t count;
     } * entries; /* ring of VXC_PROPOSAL_ENTRIES_MAX */
     uint64_t entries_head, entries_tail;
-    uint64_t submitted_bytes;
+    uint64_t submitted_bytes, submitted_ops;
+    uint64_t done_bytes; /* of all entries that were applied */
 };
 
 int vxc_proposals_init(struct vxc_proposals *proposals); /* VXC_ENOMEM */

@@ -18,14 +18,19 @@ bool vxc_read_index_is_busy(const struct vxc_read_index *reads)
     return reads->wanted || reads->count > 0;
 }
 
-uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t commit_index, uint64_t now_ms,
-                              uint64_t retry_ms)
+bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
+                               uint64_t limit_ms)
+{
+    return reads->count > 0 && now_ms >= reads->rounds[0].begun_ms + limit_ms;
+}
+
+uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms)
 {
     bool overdue = reads->count > 0 && now_ms - reads->asked_ms >= retry_ms;
 
     if (reads->wanted && reads->count < VXC_READ_ROUNDS_MAX) {
         reads->rounds[reads->count].round = reads->next;
-        reads->rounds[reads->count].commit_index = commit_index;
+        reads->rounds[reads->count].begun_ms = now_ms;
         reads->count++;
         reads->next++;
         reads->wanted = false;
@@ -94,13 +99,12 @@ static bool has_majority(const struct vxc_read_index *reads, uint64_t self, uint
 
 uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
                                 const struct vxc_configuration *committed,
-                                const struct vxc_configuration *newest, uint64_t applied_index)
+                                const struct vxc_configuration *newest)
 {
     uint64_t round = 0;
     uint32_t done = 0;
 
-    while (done < reads->count && reads->rounds[done].commit_index <= applied_index &&
-           has_majority(reads, self, reads->rounds[done].round, committed) &&
+    while (done < reads->count && has_majority(reads, self, reads->rounds[done].round, committed) &&
            has_majority(reads, self, reads->rounds[done].round, newest)) {
         round = reads->rounds[done].round;
         done++;

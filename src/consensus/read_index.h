@@ -1,8 +1,8 @@
 /* Linearizable reads without clocks: term probes.
  *
- * A read that arrives at time t may be answered from the applied state when it is certain that
- * nobody else was primary at t, and when everything committed until t is applied. So the primary of
- * term T notes its commit index and asks every voter, after t, which term it has stored. When a
+ * A ready primary has applied every acknowledged write. A read that arrives at time t may therefore
+ * be answered from its state once it is certain that nobody else was primary at t, without waiting
+ * for any disk. The primary of term T asks every voter, after t, which term it has stored. When a
  * majority (itself included) has answered with at most T, no later primary can have been elected
  * before t: it would have needed a majority that had stored a higher term, and any two majorities
  * meet. While a configuration is pending, the majority is needed in the committed and in the newest
@@ -25,7 +25,7 @@ struct vxc_read_index {
     uint64_t next; /* of the reads that wait for a round to begin; begins at 1, never back */
     bool wanted;   /* there are such reads */
     struct {
-        uint64_t round, commit_index;
+        uint64_t round, begun_ms;
     } rounds[VXC_READ_ROUNDS_MAX]; /* begun and not told, oldest first */
     uint32_t count;
     struct {
@@ -41,8 +41,7 @@ uint64_t vxc_read_index_want(struct vxc_read_index *reads);
 
 /* Begins a round, if reads want one or if answers are overdue (asked more than retry_ms ago): the
  * number to ask the voters with; 0 = nothing is to be asked. */
-uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t commit_index, uint64_t now_ms,
-                              uint64_t retry_ms);
+uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms);
 
 /* A round for probes other than those of reads: an answer to it was sent after this call. */
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);
@@ -50,15 +49,19 @@ uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);
 /* A voter answered `round` with a term that is not above ours. */
 void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round);
 
-/* The newest round that is confirmed by majorities of both configurations and whose commit index is
- * applied; 0 = none that was not given before. */
+/* The newest round that is confirmed by majorities of both configurations;
+ * 0 = none that was not given before. */
 uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
                                 const struct vxc_configuration *committed,
-                                const struct vxc_configuration *newest, uint64_t applied_index);
+                                const struct vxc_configuration *newest);
 
 /* The primaryship is lost: all that waits is to be refused. The newest round that somebody may wait
  * for; 0 = nobody does. */
 uint64_t vxc_read_index_abort(struct vxc_read_index *reads);
+
+/* Whether a round has been waiting for its answers for at least `limit_ms`. */
+bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
+                               uint64_t limit_ms);
 
 /* Does anybody wait? */
 bool vxc_read_index_is_busy(const struct vxc_read_index *reads);

@@ -390,7 +390,6 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         (void)vxc_log_poll(log);
     }
     vxc_replica_watch_disk(replica, time_ms);
-    vxc_replica_watch_state(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
     vxc_replica_update_admission(replica, time_ms);
     vxc_replica_keep_checkpoints(replica, time_ms);
@@ -414,6 +413,9 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     } else {
         (void)vxc_freeze_turn(&replica->freeze, time_ms); /* only its syncs */
     }
+    vxc_replica_measure_queue(replica, time_ms);
+    vxc_replica_assess(replica, time_ms);
+    vxc_replica_hand_over(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_serve_reads(replica));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_measure_lag(replica, time_ms));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate(replica));
@@ -516,7 +518,6 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     started->vote = options->initial_vote;
     started->held_index = UINT64_MAX;
     vxc_replica_begin_disk_watch(started);
-    vxc_replica_begin_state_watch(started);
     vxc_read_index_init(&started->reads);
     rv = vxc_proposals_init(&started->proposals);
     if (rv == 0) {
@@ -661,12 +662,14 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .commands_total = replica->commands_total,
         .applies = replica->applies,
         .lacks_total = replica->lacks_total,
-        .state_stalled_ms = replica->state.watch.hangs ? replica->state.watch.waiting_ms : 0,
+        .state_stalled_ms = replica->state_watch.hangs ? replica->state_watch.waiting_ms : 0,
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
         .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,
         .is_limited_by_map =
             replica->space.known && vxc_space_is_limited_by_map(&replica->space.disk),
+        .impairment = replica->fitness.impairment,
+        .impaired_ms = replica->fitness.impaired_ms,
         .last_term = vxc_replica_last_term(replica),
         .failover_incomplete = vxc_replica_failover_is_incomplete(replica) &&
                                replica->leader == 0 && replica->vote.voted_for != 0 &&

@@ -174,6 +174,14 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round);
  * voter of an epoch that another site has superseded, and must stop. */
 int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message);
 
+/* A part of a message from `peer` has arrived. */
+void vxc_replica_receive_part(struct vxc_replica *replica, uint64_t peer);
+
+/* Once per turn: takes a message that must not wait behind those sent to `peer` before, if there is
+ * one. It may be dropped if there is no second path. */
+bool vxc_replica_next_urgent(struct vxc_replica *replica, uint64_t peer,
+                             struct vxc_peer_message *message);
+
 /* Takes the next message for `peer`; false when there is none at present. An append has at least
  * one of its entries and then as many as bytes_max allows; what is left comes with the next call.
  * Slices live until the replica is called again. */
@@ -245,8 +253,15 @@ const struct vxc_intended *vxc_replica_intended(const struct vxc_replica *replic
 bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id);
 /* On the primary: a change is waiting for the members, or is not committed yet. */
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
-/* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome. */
+/* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome.
+ * VXC_EBUSY if that member is more impaired than this one. */
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);
+
+/* The numbers of clients that reach this primary, and that have returned to this follower because
+ * they cannot reach the primary. They hold until the next call. */
+void vxc_replica_note_clients(struct vxc_replica *replica, uint32_t served, uint32_t stranded);
+/* The node is about to stop, and should not become the primary. */
+void vxc_replica_note_shutdown(struct vxc_replica *replica);
 
 /* A transfer to another site takes two round trips. During the first, the target receives the rest
  * of the log, and new writes should wait instead of being retried with backoff. */
@@ -306,9 +321,19 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica);
 /* Whether a commit or a sync of the state is running, and is not waiting for disk space. */
 bool vxc_replica_is_committing(const struct vxc_replica *replica);
 
-/* 0..100: how much of the usual reading from sockets is advised; below 100 while a commit runs and
- * the dirty rows are over half their bound, 0 when a bound is reached. */
+/* 100 until the uncommitted changes exceed half their limit; 0 when a limit is reached. */
 int vxc_replica_admission_percent(const struct vxc_replica *replica);
+
+/* Who may use the last of the write queue, and write while a commit is congested. */
+enum vxc_write_priority { VXC_PRIORITY_LOW, VXC_PRIORITY_MEDIUM, VXC_PRIORITY_HIGH };
+
+/* Bytes that clients should add to the write queue at most, except that the last write may have any
+ * size. The caller enforces this. UINT64_MAX if writes are being rejected or redirected. */
+uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
+                                 enum vxc_write_priority priority);
+uint64_t vxc_replica_queue_bytes(const struct vxc_replica *replica);
+/* Call it in every turn in which writes wait for that space. */
+void vxc_replica_await_queue(struct vxc_replica *replica);
 
 /* Whether admission delays such a write, for which propose() would return VXC_EBUSY. Call it in
  * every turn while the write is held: that hastens the work that it waits for. */
@@ -340,6 +365,8 @@ struct vxc_replica_status {
     uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
     uint64_t shortfall_bytes;   /* see vxc_space_shortfall() */
     uint64_t admissions_total[VXC_ADMISSION_COUNT]; /* stalls, and rejected writes */
+    enum vxc_impairment impairment;
+    uint64_t impaired_ms; /* how long it has had one */
     uint64_t last_term;
     bool failover_incomplete; /* it has promised an epoch that has had no primary */
     bool no_space;

@@ -226,7 +226,7 @@ static struct vxc_admission_request request_of(const struct vxc_replica *replica
 }
 
 /* A stall is counted once, however many writes wait and however often they are tried. */
-static void record_wait(struct vxc_replica *replica, enum vxc_admission decision)
+void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision)
 {
     struct vxc_replica_admission *a = &replica->admission;
 
@@ -275,7 +275,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     if (decision == VXC_ACCEPT) {
         replica->admission.quota_in_flight += request.quota_bytes;
     } else if (vxc_admission_waits(decision)) {
-        record_wait(replica, decision);
+        vxc_replica_record_wait(replica, decision);
     } else {
         record_rejection(replica, decision, request.state_bytes);
     }
@@ -293,7 +293,7 @@ bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_cla
     if (!replica->ready || !vxc_admission_waits(decision)) {
         return false;
     }
-    record_wait(replica, decision);
+    vxc_replica_record_wait(replica, decision);
     return true;
 }
 
@@ -315,7 +315,7 @@ enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
     const enum vxc_admission decision = vxc_admission_decide_entry(&facts, write_class, size);
 
     if (vxc_admission_waits(decision)) {
-        record_wait(replica, decision);
+        vxc_replica_record_wait(replica, decision);
     }
     return decision;
 }
@@ -334,7 +334,8 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
         a->quorum_base = 0;
     }
     limit_reclaim_wait(replica, now_ms);
-    if ((a->stalls & ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH)) != 0) {
+    if ((a->stalls &
+         ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH | 1u << VXC_WAIT_WRITE_QUEUE)) != 0) {
         vxc_freeze_want(&replica->freeze, replica->applied_index);
     }
     a->previous_stalls = a->stalls;

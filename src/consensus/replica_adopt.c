@@ -28,10 +28,9 @@ void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *
         m->append.prev_term != 0) {
         m->append.count =
             (uint32_t)vxc_min_u64(vxc_log_last_index(log) - prev, VXC_PEER_ENTRIES_MAX);
-        m->append.count = vxc_replica_collect_entries(replica, m, VXC_FAILOVER_COPY_BYTES);
+        m->append.count = vxc_replica_collect_entries(replica, m, VXC_FAILOVER_COPY_BYTES, true);
     }
-    m->peer =
-        message->peer; /* only now: the reads for a remote standby would end the batch early */
+    m->peer = message->peer;
 }
 
 /* ---- the coordinator ---- */

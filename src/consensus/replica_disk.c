@@ -1,12 +1,10 @@
-/* A disk that hangs: what a node does that can store nothing, neither entries nor votes.
+/* A log or state file that hangs.
  *
- * As primary it hands over to whoever has all of the log, or else steps down, once a majority has
- * stored what it has not. Until its disk answers it drops what it could only take part in by
- * storing a term or a vote, and so is to the others as if it were not there: a vote would hold up
- * the whole node. A node whose disk has no space for a vote drops the same, for a while. */
+ * Storing a term or a vote blocks the loop. While its log hangs or has no space for a vote, a node
+ * therefore drops the messages that would need one, and still redirects its clients. */
 #include "consensus/replica_internal.h"
 
-#include "base/planted.h"
+#include "base/order.h"
 
 #include <inttypes.h>
 
@@ -18,6 +16,7 @@ void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
     vxc_disk_watch_init(&replica->disk, patience_ms > VXC_DISK_PATIENCE_MS_MIN
                                             ? patience_ms
                                             : VXC_DISK_PATIENCE_MS_MIN);
+    vxc_disk_watch_init(&replica->state_watch, vxc_max_u64(VXC_STATE_STALL_MS_MIN, patience_ms));
 }
 
 void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duration_ms)
@@ -48,34 +47,52 @@ uint64_t vxc_replica_leader(const struct vxc_replica *replica)
     return replica->later_leader != 0 ? replica->later_leader : vxc_engine_leader(replica->engine);
 }
 
-static void step_down(struct vxc_replica *replica)
+void vxc_replica_step_down(struct vxc_replica *replica)
 {
-    replica->give_up_ms = 0;
     vxc_engine_step_down(replica->engine, vxc_replica_now_ms(replica));
     vxc_replica_observe(replica);
 }
 
-/* Others have what we cannot store. The best of them is told to take over; if it cannot be, the
- * silence of a primary that stepped down has them elect one. */
-static void give_up(struct vxc_replica *replica, uint64_t time_ms)
+static void log_state_news(const struct vxc_replica *replica, enum vxc_disk_news news)
 {
-    if (replica->give_up_ms == 0) {
-        const uint64_t heir = vxc_replica_best_heir(replica, 0);
+    const int holder = news == VXC_DISK_HANGS ? vxc_store_lock_holder(replica->options.store) : 0;
 
-        replica->give_up_ms = time_ms + replica->options.election_timeout_ms;
-        if (heir != 0) {
-            (void)vxc_engine_transfer(replica->engine, time_ms,
-                                      heir); /* refused: one is under way */
-        }
-        vxc_logger_event(
-            replica->options.logger, VXC_LOGGED_PRIMARY_GIVES_UP,
-            "heir=%" PRIu64
-            "; the disk of this node has stalled while other members are storing entries",
-            heir);
+    if (holder != 0) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
+                         "since_ms=%" PRIu64 " committed_index=%" PRIu64
+                         " pid=%d; a commit is waiting for a process that holds state/lock.mdb; "
+                         "resume or stop that process",
+                         replica->state_watch.waiting_ms, replica->freeze.committed.index, holder);
+    } else if (news == VXC_DISK_HANGS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
+                         "since_ms=%" PRIu64 " committed_index=%" PRIu64
+                         "; a commit to the state file is making no progress; check the disk",
+                         replica->state_watch.waiting_ms, replica->freeze.committed.index);
+    } else if (news == VXC_DISK_ANSWERS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
+                         replica->state_watch.told_ms);
     }
-    if (vxc_engine_has_handed_over(replica->engine) || time_ms >= replica->give_up_ms) {
-        step_down(replica);
+}
+
+static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
+{
+    struct vxc_disk_watch *watch = &replica->state_watch;
+    struct vxc_disk_view view = {.now_ms = time_ms,
+                                 .is_waiting = vxc_freeze_awaits_disk(&replica->freeze)};
+
+    if (view.is_waiting) {
+        view.durable_index = vxc_store_progress(replica->options.store);
     }
+    log_state_news(replica, vxc_disk_watch_look(watch, &view));
+    if (watch->waiting_ms >= VXC_STATE_WATCH_MS) {
+        vxc_store_watch(replica->options.store);
+    }
+}
+
+/* After giving up the role for a slow disk, a vote would wait behind the queued entries. */
+static bool is_log_stuck(const struct vxc_replica *replica)
+{
+    return replica->disk.hangs || replica->handover.draining_index != 0;
 }
 
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
@@ -89,29 +106,28 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
         .is_waiting = vxc_log_durable_index(log) < vxc_log_last_index(log) &&
                       !vxc_replica_log_is_blocked(replica),
     };
-    const bool hung = replica->disk.hangs;
+    const bool was_stuck = is_log_stuck(replica);
 
     tell(replica, vxc_disk_watch_look(&replica->disk, &view));
-    if (hung && !replica->disk.hangs) {
-        replica->give_up_ms = replica->later_leader = 0;
+    if (!view.is_waiting || view.durable_index >= replica->handover.draining_index) {
+        replica->handover.draining_index = 0;
+    }
+    if (was_stuck && !is_log_stuck(replica)) {
+        replica->later_leader = 0;
         vxc_engine_wait_anew(replica->engine, time_ms); /* the primary is given time to be heard */
     }
-    if (replica->disk.hangs && replica->role == VXC_ENGINE_LEADER &&
-        replica->disk.behind_ms >= replica->options.election_timeout_ms &&
-        !VXC_PLANTED(hung_primary_stays)) {
-        give_up(replica, time_ms);
-    }
+    watch_state(replica, time_ms);
 }
 
 bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     const uint64_t term = vxc_engine_term(replica->engine);
 
-    if (replica->state.watch.hangs && message->type == VXC_PEER_ENGINE &&
+    if (replica->state_watch.hangs && message->type == VXC_PEER_ENGINE &&
         message->engine.type == VXC_ENGINE_TIMEOUT_NOW) {
-        return true;
+        return true; /* a primary before release 0.4.0 ignores the reports */
     }
-    if (!replica->disk.hangs && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
+    if (!is_log_stuck(replica) && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
         return false;
     }
     if (message->type == VXC_PEER_PROBE) {
@@ -130,7 +146,7 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
         replica->later_leader = message->peer; /* its term is stored when that is possible */
     }
     if (replica->role == VXC_ENGINE_LEADER) {
-        step_down(replica);
+        vxc_replica_step_down(replica);
     } else {
         vxc_replica_observe(replica);
     }

@@ -2,7 +2,11 @@
  *
  *   replica.c          start, turns, stop, status
  *   replica_primary.c  what only a primary does: proposals, reads
- *   replica_members.c  membership changes, and transfers of the primary role
+ *   replica_members.c  membership changes
+ *   replica_fitness.c  whether this member could serve as the primary
+ *   replica_handover.c transfers of the primary role
+ *   replica_contact.c  contact between members that waits for no data
+ *   replica_queue.c    the limit of the write queue
  *   replica_topology.c the intended topology
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
@@ -12,8 +16,7 @@
  *   replica_space.c    disk space measurements, and followers without space
  *   replica_remote.c   replication to standbys in other sites
  *   replica_retention.c  the log that is kept for them
- *   replica_disk.c     a disk that hangs
- *   replica_stall.c    a state file that hangs
+ *   replica_disk.c     a log or state file that hangs
  *   replica_lag.c      replication lag
  *   replica_epoch.c    messages of other epochs
  *   replica_sites.c    sites in entries that are not applied yet
@@ -24,6 +27,7 @@
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
 
+#include "consensus/delay.h"
 #include "consensus/disk_watch.h"
 #include "consensus/engine.h"
 #include "consensus/flow.h"
@@ -139,6 +143,37 @@ struct vxc_replica_peer {
     uint32_t round_trip_ms; /* as it reports; 0 = unknown */
     uint64_t lag_round;     /* that lag_result waits for; 0 = none */
     struct vxc_peer_lag_result lag_result;
+    struct vxc_peer_report report; /* valid in its term */
+    uint64_t urgent_ms;            /* when it was last sent an urgent message */
+};
+
+/* The reports that this follower has sent. */
+struct vxc_replica_contact {
+    uint64_t term, reported_ms, padded_ms;
+};
+
+struct vxc_replica_fitness {
+    struct vxc_delay log, quorum, apply, commit;
+    uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
+    uint32_t served, stranded;            /* see vxc_replica_note_clients() */
+    bool is_stopping;
+    enum vxc_impairment impairment;
+    uint64_t impaired_ms;                         /* how long it has had one */
+    uint64_t updated_ms, assessed_ms, symptom_ms; /* when each occurred last */
+};
+
+/* The last time that this node gave up the primary role because it was impaired. */
+struct vxc_replica_handover {
+    uint64_t term, begun_ms;
+    uint64_t heir; /* 0 = the attempt is over */
+    enum vxc_impairment reason;
+    uint64_t hold_ms;        /* for which it reports the reason */
+    uint64_t draining_index; /* it stores no vote before this entry is durable; 0 = none */
+};
+
+struct vxc_replica_queue {
+    uint64_t recent_bytes; /* of applied proposals; decays exponentially */
+    uint64_t done_bytes, measured_ms;
 };
 
 struct vxc_replica_space {
@@ -285,21 +320,19 @@ struct vxc_replica {
     struct vxc_replica_space space;
     struct vxc_replica_remote remote;
     struct vxc_disk_watch disk;
-    /* when a primary whose disk hangs waits no longer for its heir; 0 = it is none */
-    uint64_t give_up_ms;
     /* who leads a term that cannot be stored while the disk hangs; 0 = nobody */
     uint64_t later_leader;
     uint64_t base_retry_ms; /* of a base record that found no space; 0 = the last one was stored */
     uint64_t vote_retry_ms; /* until then no vote is tried to be stored; 0 = the last one was */
     bool restart_engine;    /* the disk could not take what the engine believes to be there */
 
-    /* the state file */
-    struct {
-        struct vxc_disk_watch watch;
-        uint64_t probe_index; /* a voter with a digest of this entry can take over; 0 = none */
-        uint64_t next_probe_ms;
-        unsigned abstentions; /* election timeouts let pass since a primary was last known */
-    } state;
+    /* availability */
+    struct vxc_disk_watch state_watch;
+    struct vxc_replica_fitness fitness;
+    struct vxc_replica_contact contact;
+    struct vxc_replica_handover handover;
+    struct vxc_replica_queue queue;
+    bool has_abstained; /* from an election since a primary was last known */
 
     /* members */
     struct vxc_configuration committed; /* the newest that is applied */
@@ -481,10 +514,6 @@ void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int co
 /* Fails all proposals whose outcome this node will not learn any more. */
 void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
 
-/* Submits a checkpoint as an entry of its own, even if this primary is not ready or has no room for
- * proposals. Returns its index, or 0 if the log or the engine take no entry now. */
-uint64_t vxc_replica_submit_probe(struct vxc_replica *replica);
-
 /* ---- replica_members.c ---- */
 
 /* Heard from within an election timeout. */
@@ -503,10 +532,6 @@ uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry);
 /* This node is no longer the primary. */
 void vxc_replica_abort_change(struct vxc_replica *replica);
-
-/* Of the voters that are up and have committed a checkpoint at or after `checkpoint_index` (0: no
- * matter), the one with most of the log; 0 = there is none. */
-uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index);
 
 /* ---- replica_topology.c ---- */
 
@@ -557,7 +582,8 @@ void vxc_replica_save_time(struct vxc_replica *replica);
 void vxc_replica_begin_disk_watch(struct vxc_replica *replica);
 /* A vote was stored, and nothing else happened for so long. */
 void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duration_ms);
-/* Looks whether the disk moves, and gives the primaryship up when it hangs. */
+void vxc_replica_step_down(struct vxc_replica *replica);
+/* Once per turn: checks that the log and the state file make progress. */
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms);
 /* The primary as far as this node has heard, even if it cannot follow; 0 = unknown. */
 uint64_t vxc_replica_leader(const struct vxc_replica *replica);
@@ -565,12 +591,39 @@ uint64_t vxc_replica_leader(const struct vxc_replica *replica);
  * a hand-over to a node whose state file hangs. */
 bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message);
 
-/* ---- replica_stall.c ---- */
+/* ---- replica_contact.c ---- */
 
-/* After vxc_replica_begin_disk_watch(). */
-void vxc_replica_begin_state_watch(struct vxc_replica *replica);
-/* Once per turn: checks that commits advance, and hands over if they do not. */
-void vxc_replica_watch_state(struct vxc_replica *replica, uint64_t time_ms);
+/* The engine has received an append from this member. */
+void vxc_replica_on_append(struct vxc_replica *replica, uint64_t id);
+void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                           const struct vxc_peer_report *report);
+
+/* ---- replica_queue.c ---- */
+
+/* Once per turn, after apply. */
+void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms);
+
+/* ---- replica_fitness.c ---- */
+
+/* Once per turn, after apply and the flush. */
+void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms);
+/* This primary has submitted an entry whose commands have this average size. */
+void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size);
+struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica);
+/* The delay of one stage from which a member is impaired. */
+uint64_t vxc_replica_slow_ms(const struct vxc_replica *replica);
+/* How long recent commits to the state file have taken. */
+uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica);
+/* Whether that follower would serve more clients than this primary does. */
+bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
+                                      const struct vxc_replica_peer *peer);
+
+/* ---- replica_handover.c ---- */
+
+/* Once per turn, after vxc_replica_assess(): an impaired primary gives up its role. */
+void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms);
+/* The reason for which it has done so, while the hold-off lasts. */
+enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
 /* At the engine's timeout. True: this node leaves the election to the others. */
 bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms);
 
@@ -586,6 +639,8 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
 /* Whether the log has space for an entry. Records a wait, but not a rejection. */
 enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size);
+/* Counts a stall, and starts the work that it waits for. */
+void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision);
 /* Suspends appends briefly after VXC_ENOSPC or VXC_ENOMEM. A follower reports the error. */
 void vxc_replica_back_off(struct vxc_replica *replica, int error);
 /* Reports that error to the primary, unless a truncation is about to resolve it. */
@@ -640,12 +695,10 @@ bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_pe
 uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
 /* The last entry that may leave memory: applied, and not about to be sent in a batch. */
 uint64_t vxc_replica_releasable_index(struct vxc_replica *replica);
-/* Removes from a current append what a remote standby already has in flight, or may discard. */
+/* Removes from a current append what is already in flight, or a remote standby may discard. */
 void vxc_replica_shorten_append(const struct vxc_replica *replica,
                                 const struct vxc_replica_peer *peer,
                                 struct vxc_engine_message *append);
-/* False while the entry is being read from disk for a remote standby. */
-bool vxc_replica_can_read_for(const struct vxc_replica *replica, uint64_t id, uint64_t index);
 
 /* ---- replica_retention.c ---- */
 
@@ -663,9 +716,11 @@ uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_
 /* Hook of the engine. */
 void vxc_replica_send(void *data, const struct vxc_engine_message *message);
 void vxc_replica_push(struct vxc_replica *replica, uint64_t peer, struct vxc_peer_message message);
-/* Reads the entries of an append into outgoing_entries, up to bytes_max. Returns their number. */
+/* Reads the entries of an append into outgoing_entries, up to bytes_max. Returns their number.
+ * Without may_block, it stops before an entry that it would have to read from disk. */
 uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
-                                     const struct vxc_engine_message *append, size_t bytes_max);
+                                     const struct vxc_engine_message *append, size_t bytes_max,
+                                     bool may_block);
 /* Tells a peer that entries had to be left out, and for want of what. */
 void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t peer, int lack);
 /* To all other members of the newest configuration. */

@@ -170,7 +170,7 @@ static void check_reads(const struct vxc_read_index *reads)
     for (uint32_t i = 0; i < reads->count; i++) {
         vxc_check(reads->rounds[i].round < reads->next);
         vxc_check(i == 0 || reads->rounds[i - 1].round < reads->rounds[i].round);
-        vxc_check(i == 0 || reads->rounds[i - 1].commit_index <= reads->rounds[i].commit_index);
+        vxc_check(i == 0 || reads->rounds[i - 1].begun_ms <= reads->rounds[i].begun_ms);
     }
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
         vxc_check(reads->answers[i].round < reads->next);

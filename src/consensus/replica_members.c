@@ -1,4 +1,4 @@
-/* Membership changes and transfers of the primary role.
+/* Membership changes.
  *
  * A member that has just failed still counts as reachable for an election timeout, and a quorum
  * that depends on it stops the cluster. A change of the voters therefore waits for a *roll call*:
@@ -302,69 +302,4 @@ int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_prop
                        struct vxc_error *err)
 {
     return vxc_replica_change_members(replica, VXC_MEMBER_REMOVE, id, "", proposal, err);
-}
-
-/* ---- the next primary ---- */
-
-/* The engine would take the last one in the configuration when nobody has all of the log, which
- * under load is always: one that is down, or has just begun to catch up, and nothing is written
- * until that attempt is given up. */
-uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index)
-{
-    struct vxc_configuration newest;
-    uint64_t best = 0;
-
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; i < newest.count; i++) {
-        const uint64_t id = newest.members[i].id;
-
-        if (newest.members[i].role == VXC_MEMBER_VOTER && id != replica->options.node_id &&
-            vxc_replica_is_up(replica, id) &&
-            vxc_replica_peer(replica, id)->digest_index >= checkpoint_index &&
-            (best == 0 || match_index(replica, id) > match_index(replica, best))) {
-            best = id;
-        }
-    }
-    return best;
-}
-
-/* May this one be the next primary? */
-static int check_heir(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
-{
-    struct vxc_configuration newest;
-    int at;
-
-    vxc_engine_configuration(replica->engine, &newest);
-    at = vxc_configuration_find(&newest, id);
-    if (at < 0) {
-        return vxc_membership_not_found(&newest, id, err);
-    }
-    if (id == replica->options.node_id) {
-        return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is already the primary", id);
-    }
-    if (newest.members[at].role != VXC_MEMBER_VOTER) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "member %" PRIu64
-            " is a standby, and only a voter can become the primary: promote it first",
-            id);
-    }
-    return vxc_replica_is_up(replica, id)
-               ? 0
-               : vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
-}
-
-int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
-{
-    int rv = vxc_replica_need_quiet_members(replica, err);
-
-    rv = rv != 0 || id == 0 ? rv : check_heir(replica, id, err);
-    if (rv != 0) {
-        return rv;
-    }
-    rv = vxc_engine_transfer(replica->engine, vxc_replica_now_ms(replica),
-                             id != 0 ? id : vxc_replica_best_heir(replica, 0));
-    return rv == 0
-               ? 0
-               : vxc_error_set(err, rv, "there is no other voter to transfer the primary role to");
 }

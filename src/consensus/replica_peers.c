@@ -205,7 +205,7 @@ static bool is_current(const struct vxc_replica *replica, const struct vxc_engin
 
 /* A configuration with one voter must first be durable on that voter. If a crash left it only on
  * the demoted one, that node would neither campaign nor vote for this node's shorter log. */
-static bool can_send(const struct vxc_replica *replica, uint64_t id, uint64_t index)
+static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may_block)
 {
     const struct vxc_log *log = replica->options.log;
 
@@ -213,14 +213,15 @@ static bool can_send(const struct vxc_replica *replica, uint64_t id, uint64_t in
         vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sites_sole_voter_not_flushed)) {
         return false;
     }
-    return vxc_replica_can_read_for(replica, id, index);
+    return may_block || vxc_log_prefetch(replica->options.log, index);
 }
 
 /* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
  * not applied yet is in memory and stays there; what is read back from disk lives only until the
  * next read, so it is copied. */
 uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
-                                     const struct vxc_engine_message *append, size_t bytes_max)
+                                     const struct vxc_engine_message *append, size_t bytes_max,
+                                     bool may_block)
 {
     const uint32_t count_max = (uint32_t)vxc_min_u64(append->append.count, VXC_PEER_ENTRIES_MAX);
     const uint8_t *copy;
@@ -234,7 +235,7 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
         struct vxc_error err = {0};
         int rv;
 
-        if (count > 0 && !can_send(replica, append->peer, index)) {
+        if (count > 0 && !can_send(replica, index, may_block)) {
             break;
         }
         rv = vxc_log_get(replica->options.log, index, &entry, &err);
@@ -275,7 +276,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
                         size_t bytes_max, struct vxc_peer_message *message)
 {
     struct vxc_engine_message *first = &vxc_outbox_first(&peer->outbox)->engine;
-    const uint32_t count = vxc_replica_collect_entries(replica, first, bytes_max);
+    const uint32_t count = vxc_replica_collect_entries(replica, first, bytes_max, false);
     uint64_t bytes = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -331,7 +332,7 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
             vxc_replica_fill_log(replica, message);
         }
     } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
-               can_send(replica, peer->id, first->engine.append.prev_index + 1)) {
+               can_send(replica, first->engine.append.prev_index + 1, false)) {
         fill_append(replica, peer, bytes_max, message);
     } else if (!fill_heartbeat(replica, peer, message)) {
         return false;
@@ -387,6 +388,7 @@ static void begin_anew(struct vxc_replica_peer *peer)
     vxc_outbox_clear(&peer->outbox);
     vxc_flow_clear(&peer->flow);
     peer->probes_unanswered = 0;
+    peer->report = (struct vxc_peer_report){0}; /* it may have restarted with another release */
 }
 
 void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t id)
@@ -487,6 +489,10 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {
         vxc_replica_limit_append(replica, &engine);
     }
+    if (engine.type == VXC_ENGINE_TIMEOUT_NOW && engine.timeout_now.last_index == 0) {
+        engine.timeout_now.last_index = vxc_log_last_index(replica->options.log);
+        engine.timeout_now.last_term = vxc_replica_last_term(replica);
+    }
     replica->receiving_from = message->peer;
     rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
     if (rv == 0 && engine.type == VXC_ENGINE_APPEND && lacked_space_for_entries(replica, &engine)) {
@@ -500,6 +506,9 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
         note_stored(replica, &engine);
     }
     vxc_replica_observe(replica);
+    if (rv == 0 && engine.type == VXC_ENGINE_APPEND) {
+        vxc_replica_on_append(replica, message->peer);
+    }
     tell_image_lack(replica, message->peer);
     if (replica->install_asked) {
         replica->install_asked = false;
@@ -589,6 +598,11 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
             vxc_replica_on_shortage(replica, peer,
                                     message->lack.code == VXC_ENOMEM ? VXC_SHORTAGE_MEMORY
                                                                      : VXC_SHORTAGE_LOG);
+        }
+        return 0;
+    case VXC_PEER_REPORT:
+        if (peer != NULL) {
+            vxc_replica_on_report(replica, peer, &message->report);
         }
         return 0;
     case VXC_PEER_DISK_FULL:

@@ -50,6 +50,7 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
 
     if (rv == 0) {
         replica->commands_total += count;
+        vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);
         vxc_proposals_submitted(&replica->proposals, next->index, next->term);
     }
     return rv;
@@ -229,19 +230,17 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         return UINT64_MAX;
     }
     vxc_engine_configuration(replica->engine, &newest);
-    round = vxc_read_index_begin(&replica->reads, vxc_engine_commit_index(replica->engine),
-                                 vxc_replica_now_ms(replica), retry_ms);
+    round = vxc_read_index_begin(&replica->reads, vxc_replica_now_ms(replica), retry_ms);
     probe_voters(replica, &newest, round != 0 && round == last_round);
     if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
         return retry_ms;
     }
-    /* Reads await neither a paused entry nor one that waits for an LMDB commit. A ready primary has
-     * applied all acknowledged ones. */
-    round = vxc_read_index_collect(
-        &replica->reads, replica->options.node_id, &replica->committed, &newest,
-        vxc_fsm_is_paused(replica->options.fsm) || vxc_freeze_holds_apply(&replica->freeze)
-            ? UINT64_MAX
-            : replica->applied_index);
+    if (VXC_PLANTED(rounds_wait_for_apply) &&
+        replica->applied_index < vxc_engine_commit_index(replica->engine)) {
+        return retry_ms;
+    }
+    round = vxc_read_index_collect(&replica->reads, replica->options.node_id, &replica->committed,
+                                   &newest);
     if (round != 0) {
         vxc_replica_confirm_lags(replica, round);
         replica->options.on_reads(replica->options.data, round, 0);
@@ -270,24 +269,6 @@ int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *pro
     struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
 
     return vxc_replica_propose(replica, &command, proposal);
-}
-
-uint64_t vxc_replica_submit_probe(struct vxc_replica *replica)
-{
-    const struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
-    struct vxc_engine_next next;
-    struct vxc_buffer entry = {0};
-    int rv =
-        vxc_replica_log_is_blocked(replica) ? VXC_ENOSPC : vxc_engine_next(replica->engine, &next);
-
-    rv = rv != 0 ? rv : vxc_entry_begin(&entry);
-    rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
-    if (rv == 0) {
-        vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
-        rv = vxc_replica_submit_entry(replica, &next, VXC_LOG_COMMAND, vxc_buffer_slice(&entry));
-    }
-    vxc_buffer_free(&entry);
-    return rv == 0 ? next.index : 0;
 }
 
 void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)

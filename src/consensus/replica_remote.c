@@ -6,6 +6,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 #include "fsm/site.h"
 
 #include <string.h>
@@ -127,9 +128,9 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
 
 /* ---- what is sent ---- */
 
-/* The engine probes with entries before it knows that they fit the standby's log, and repeats them
+/* The engine probes with entries before it knows that they fit the peer's log, and repeats them
  * with every heartbeat until they are acknowledged. A slow link would carry little else. If entries
- * were lost after all, the standby rejects what follows them, which clears the flow. */
+ * were lost after all, the peer rejects what follows them, which clears the flow. */
 void vxc_replica_shorten_append(const struct vxc_replica *replica,
                                 const struct vxc_replica_peer *peer,
                                 struct vxc_engine_message *append)
@@ -137,26 +138,21 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
     const uint64_t prev = append->append.prev_index;
     const uint64_t last_sent = peer->flow.term == append->term ? peer->flow.last_index : 0;
 
-    if (!vxc_replica_is_remote_standby(replica, peer->id)) {
-        return;
+    if (vxc_replica_is_remote_standby(replica, peer->id)) {
+        /* The commit index may have advanced while the append waited for its batch. */
+        append->append.commit_index =
+            vxc_replica_announced_commit(replica, vxc_engine_commit_index(replica->engine));
+        if (vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) > VXC_SHORTAGE_HEADROOM ||
+            prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
+            append->append.count = 0;
+            return;
+        }
     }
-    /* The commit index may have advanced while the append waited for its batch. */
-    append->append.commit_index =
-        vxc_replica_announced_commit(replica, vxc_engine_commit_index(replica->engine));
-    if (vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) > VXC_SHORTAGE_HEADROOM ||
-        prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
-        append->append.count = 0;
-    } else if (last_sent > prev) {
+    if (last_sent > prev && !VXC_PLANTED(entries_in_flight_resent)) {
         const uint64_t sent = vxc_min_u64(last_sent - prev, append->append.count);
 
         append->append.prev_index += sent;
         append->append.prev_term = vxc_log_term(replica->options.log, prev + sent);
         append->append.count -= (uint32_t)sent;
     }
-}
-
-bool vxc_replica_can_read_for(const struct vxc_replica *replica, uint64_t id, uint64_t index)
-{
-    return !vxc_replica_is_remote_standby(replica, id) ||
-           vxc_log_prefetch(replica->options.log, index);
 }

@@ -37,6 +37,8 @@ struct vxc_conn_hooks {
     /* May be NULL. This frame has not been checked yet, and will be handed out after some
      * VXC_CONN_AHEAD others, if at all: time to fetch the memory that it will need. */
     void (*on_ahead)(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
+    /* May be NULL. Bytes have arrived that do not complete their frame. */
+    void (*on_part)(void *data, struct vxc_conn *conn);
     /* May be NULL. The connection was choked by unread replies and has room again, or
      * vxc_conn_await_room() asked for it; called before frames are handed out. */
     void (*on_room)(void *data, struct vxc_conn *conn);

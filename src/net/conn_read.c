@@ -79,6 +79,9 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
             if (conn->waiting_since_ms == 0 || used > 0 || conn->hooks->allows_slow_link) {
                 conn->waiting_since_ms = vxc_loop_now_ms(l->loop);
             }
+            if (conn->hooks->on_part != NULL) {
+                conn->hooks->on_part(conn->hooks->data, conn);
+            }
             break;
         }
         if (rv != 0) {

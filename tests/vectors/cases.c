@@ -361,6 +361,7 @@ static const struct vector all_vectors[] = {
     EVENT("peer_survey_result", PEER_SURVEY_RESULT, peer_survey_result, .attempt = 11, .term = 3, .coordinator = 4, .last_index = 880, .last_term = 3, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .site_members = 3),
     EVENT("peer_failover", PEER_FAILOVER, peer_failover, .term = 17592454479873, .unix_ms = 1790000000000, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .voters = S("\4\0\0\0\5\0\0\0")),
     EVENT("peer_fence", PEER_FENCE, peer_fence, .epoch = 2, .site = S("west"), .index = 880, .term = 3, .removed = S("\1\0\0\0\2\0\0\0")),
+    EVENT("peer_report", PEER_REPORT, peer_report, .term = 3, .impairment = 5, .resigned_for = 1, .log_ms = 1200, .apply_ms = 4, .commit_ms = 90, .stranded = 2, .headroom_bytes = 4096, .padding = S("\0\0")),
     EVENT("peer_log_want", PEER_LOG_WANT, peer_log_want, .prev_index = 880),
     EVENT("peer_log", PEER_LOG, peer_log, .term = 3, .prev_index = 880, .prev_term = 3, .count = 1, .entries = S("\3\0\0\0\0\0\0\0\1\0\1\0\0\0x")),
 };

@@ -30,6 +30,9 @@ static void begin(struct vxc_node *n)
     step_to(n, VXC_STOP_ANSWERS);
     n->stop.deadline_ms = n->stop.since_ms + STOP_MS;
     vxc_listener_stop(n->listener);
+    if (vxc_node_has_replica(n)) {
+        vxc_replica_note_shutdown(n->replica);
+    }
     vxc_logger_event(&n->logger, VXC_LOGGED_STOPPING, "connections=%u",
                      vxc_listener_count(n->listener));
 }

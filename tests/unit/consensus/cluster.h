@@ -18,7 +18,7 @@ struct cluster {
     size_t frame_bytes;
     int refusal; /* that a receiver may return, and how often one did */
     uint64_t refusals;
-    uint64_t carried[VXC_PEER_LOG + 1]; /* messages by type */
+    uint64_t carried[VXC_PEER_REPORT + 1]; /* messages by type */
 };
 
 /* All voters, all started. */

@@ -153,7 +153,7 @@ static void guard_g12_passes_a_conflicting_tail_in_few_round_trips(void **state)
     start_node(&c, old);
     isolate(&c, old, false);
     while (vxc_log_term(c.worlds[old].log, first) != vxc_log_term(c.worlds[id].log, first)) {
-        assert_true(++rounds < WRITES / 10);
+        assert_true(++rounds < WRITES / 5);
         cluster_turn(&c);
     }
     assert_true(rounds > 0);

@@ -198,7 +198,7 @@ static void a_primary_whose_state_hangs_hands_over_to_a_healthy_follower(void **
     put(&c, healthy, "b", "1");
 
     term = status_of(&c, healthy).term;
-    assert_int_equal(vxc_replica_transfer(c.worlds[healthy].replica, id, NULL), 0);
+    assert_int_equal(vxc_replica_transfer(c.worlds[healthy].replica, id, NULL), VXC_EBUSY);
     turns(&c, 2 * TURNS_S);
     assert_int_equal(status_of(&c, healthy).term, term); /* it was refused */
 

@@ -281,6 +281,9 @@ public enum Kind {
     PEER_FENCE(336, EVENT, null, "epoch:U64 site:BYTES index:U64 term:U64 removed:BYTES"),
     PEER_LOG_WANT(337, EVENT, null, "prev_index:U64"),
     PEER_LOG(338, EVENT, null, "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
+    PEER_REPORT(339, EVENT, null,
+            "term:U64 impairment:U8 resigned_for:U8 log_ms:U32 apply_ms:U32 commit_ms:U32 stranded:U32 "
+            + "headroom_bytes:U64 padding:BYTES"),
     PEER_APPEND_LZ4(340, EVENT, null, "raw_size:U32 block:BYTES");
     // end kinds
 

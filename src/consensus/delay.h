@@ -1,0 +1,27 @@
+/* How long entries wait for one stage of the log: the local disk, the quorum or apply.
+ *
+ * One entry is timed at a time, so the cost does not depend on the number of entries. */
+#ifndef VXC_CONSENSUS_DELAY_H
+#define VXC_CONSENSUS_DELAY_H
+
+#include <stdint.h>
+
+struct vxc_delay {
+    uint64_t index;       /* of the entry that is timed; 0 = none waits */
+    uint64_t age_ms;      /* of that entry */
+    uint64_t last_ms;     /* that the previous one took */
+    uint64_t peaks_ms[2]; /* the highest age in this period and in the previous one */
+    uint64_t period_ms;   /* elapsed of this period */
+};
+
+/* `step_ms` have passed. The stage has received the entries up to `entered`, and completed those up
+ * to `completed`. */
+void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entered,
+                      uint64_t completed);
+
+/* What a new entry can expect; 0 if none waits. */
+uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);
+/* The highest delay of the last one to two VXC_DELAY_PEAK_MS. */
+uint64_t vxc_delay_peak_ms(const struct vxc_delay *delay);
+
+#endif

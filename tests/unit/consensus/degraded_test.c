@@ -1,0 +1,350 @@
+/* Members that are slow, full or unreachable for clients: who has the role, and what continues. */
+#include "cluster.h"
+#include "consensus/replica_internal.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { SECOND = 200 }; /* turns */
+
+static struct cluster c;
+static uint64_t first, second, third; /* the primary and its followers */
+static uint64_t first_term;
+
+static struct disk {
+    uint64_t durable_index; /* that its log stays at; 0 = it is fast */
+    bool is_full;
+    bool commit_runs;
+    bool compaction_runs;
+} disks[NODES_MAX + 1];
+
+static struct disk *disk_of(const void *log_or_store)
+{
+    uint64_t id = c.count;
+
+    while (id > 0 && c.worlds[id].log != log_or_store && c.worlds[id].store != log_or_store) {
+        id--;
+    }
+    return &disks[id];
+}
+
+__typeof__(vxc_log_durable_index) __real_vxc_log_durable_index, __wrap_vxc_log_durable_index;
+__typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
+__typeof__(vxc_log_space) __real_vxc_log_space, __wrap_vxc_log_space;
+__typeof__(vxc_log_finish_compaction) __real_vxc_log_finish_compaction,
+    __wrap_vxc_log_finish_compaction;
+
+uint64_t __wrap_vxc_log_durable_index(const struct vxc_log *log)
+{
+    const uint64_t index = disk_of(log)->durable_index;
+
+    return index != 0 ? index : __real_vxc_log_durable_index(log);
+}
+
+bool __wrap_vxc_store_collect(struct vxc_store *store)
+{
+    return !disk_of(store)->commit_runs && __real_vxc_store_collect(store);
+}
+
+struct vxc_log_space __wrap_vxc_log_space(const struct vxc_log *log)
+{
+    return disk_of(log)->is_full ? (struct vxc_log_space){.available = VXC_MIB, .reserve = VXC_MIB}
+                                 : __real_vxc_log_space(log);
+}
+
+int __wrap_vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *err)
+{
+    assert_false(wait && disk_of(log)->compaction_runs);
+    return disk_of(log)->compaction_runs ? VXC_EBUSY
+                                         : __real_vxc_log_finish_compaction(log, wait, err);
+}
+
+static struct vxc_replica *replica(uint64_t id)
+{
+    return c.worlds[id].replica;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    cluster_create_of(&c, 3);
+    first = primary(&c);
+    second = another(&c, first);
+    third = another(&c, second);
+    turns(&c, SECOND);
+    first_term = replica(first)->term;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    memset(disks, 0, sizeof disks);
+    cluster_destroy(&c);
+    return 0;
+}
+
+/* Completes the writes so far, and holds back later ones. */
+static void delay_log(uint64_t id)
+{
+    disks[id].durable_index = __real_vxc_log_durable_index(c.worlds[id].log);
+}
+
+static void write_async(size_t size)
+{
+    static const char value[64 * 1024];
+    static uint64_t key;
+    const struct vxc_command command = {.op = VXC_OP_MAP_PUT,
+                                        .name = vxc_slice("m", 1),
+                                        .key = vxc_slice(&key, sizeof key),
+                                        .value = vxc_slice(value, size)};
+
+    key++;
+    (void)vxc_replica_propose(replica(primary(&c)), &command, NULL); /* busy during a transfer */
+}
+
+static void write_for(int count)
+{
+    for (int i = 0; i < count; i += 10) {
+        write_async(1);
+        turns(&c, 10);
+    }
+}
+
+static uint64_t elections(void)
+{
+    return replica(primary(&c))->term - first_term;
+}
+
+/* Starts a commit that does not finish, with memory for 1 MiB of changes behind it. */
+static void delay_commit(uint64_t id)
+{
+    static struct vxc_budget small;
+
+    small = vxc_budget_usual;
+    small.commit = 3 * VXC_MIB;
+    replica(id)->freeze.budget = &small;
+    disks[id].commit_runs = true;
+    write_async(1);
+    turns(&c, SECOND / 2);
+}
+
+/* ---- liveness ---- */
+
+static void a_read_does_not_wait_for_the_disk_of_the_primary(void **state)
+{
+    uint64_t round;
+
+    (void)state;
+    delay_log(first);
+    write_for(20);
+    assert_int_equal(vxc_replica_read(replica(first), &round), 0);
+    turns(&c, 3);
+    assert_int_equal(c.worlds[first].reads_round, round);
+    assert_int_equal(c.worlds[first].reads_code, 0);
+}
+
+static void a_read_does_not_wait_behind_entries(void **state)
+{
+    struct vxc_peer_message message;
+    uint64_t round;
+
+    (void)state;
+    c.cut[first][second] = c.cut[first][third] = true;
+    assert_int_equal(vxc_replica_read(replica(first), &round), 0);
+    turns(&c, 2);
+    assert_false(vxc_replica_next_urgent(replica(first), second, &message));
+    turns(&c, SECOND / 10);
+    assert_true(vxc_replica_next_urgent(replica(first), second, &message));
+    message.peer = first;
+    assert_int_equal(vxc_replica_receive(replica(second), &message), 0);
+    turns(&c, 2);
+    assert_int_equal(c.worlds[first].reads_round, round);
+}
+
+static void a_slowly_arriving_entry_is_contact_and_is_sent_once(void **state)
+{
+    (void)state;
+    c.cut[first][second] = c.cut[first][third] = true;
+    write_async(50000);
+    turns(&c, SECOND / 4); /* the engine now probes with that entry */
+    for (int i = 0; i < 25; i++) {
+        vxc_replica_receive_part(replica(second), first);
+        vxc_replica_receive_part(replica(third), first);
+        turns(&c, SECOND / 20);
+    }
+    assert_true(vxc_replica_is_primary(replica(first)));
+    assert_int_equal(elections(), 0);
+    assert_in_range(vxc_replica_peer(replica(first), second)->flow.bytes, 50000, 60000);
+}
+
+static void writes_continue_while_the_log_is_compacted(void **state)
+{
+    const struct vxc_log *log = c.worlds[first].log;
+    const uint64_t base = vxc_log_base(log)->index;
+
+    (void)state;
+    disks[first].compaction_runs = true;
+    replica(first)->freeze.sync_log_bytes = 1;
+    write_for(3 * SECOND);
+    assert_true(vxc_log_is_compacting(log));
+    assert_int_equal(vxc_log_base(log)->index, base);
+    put(&c, first, "k", "v");
+    disks[first].compaction_runs = false;
+    turns(&c, 2);
+    assert_true(vxc_log_base(log)->index > base);
+}
+
+/* ---- the role ---- */
+
+static void a_primary_with_a_slow_disk_hands_over(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) { /* no write takes long enough to count as a hang */
+        delay_log(first);
+        write_for(18 * SECOND / 10);
+    }
+    assert_int_not_equal(primary(&c), first);
+    assert_int_equal(elections(), 1);
+}
+
+static void equally_slow_disks_keep_their_primary(void **state)
+{
+    (void)state;
+    delay_log(second);
+    delay_log(third);
+    for (uint64_t i = 0, id = first; i < 30; i++, id = another(&c, id)) { /* out of step */
+        delay_log(id);
+        write_for(13 * SECOND / 20);
+    }
+    assert_int_equal(elections(), 0);
+}
+
+static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
+{
+    (void)state;
+    disks[first].is_full = disks[second].is_full = true;
+    turns(&c, 5 * SECOND);
+    assert_int_equal(elections(), 0);
+    disks[second].is_full = false;
+    turns(&c, SECOND);
+    assert_int_equal(elections(), 1);
+    put(&c, primary(&c), "k", "v");
+}
+
+static void the_role_avoids_a_member_with_an_apply_backlog(void **state)
+{
+    const uint64_t slow = second < third ? second : third; /* it would win a tie */
+    struct vxc_error err = {0};
+
+    (void)state;
+    delay_commit(slow);
+    for (int i = 0; i < 40; i++) {
+        write_async(50000);
+        turns(&c, 10);
+    }
+    assert_true(replica(slow)->applied_index < replica(first)->applied_index);
+    assert_int_equal(vxc_replica_transfer(replica(first), slow, &err), VXC_EBUSY);
+    assert_non_null(strstr(err.text, "state file"));
+    assert_int_equal(vxc_replica_transfer(replica(first), 0, NULL), 0);
+    turns(&c, SECOND / 4);
+    assert_true(vxc_replica_is_ready(replica(second + third - slow)));
+}
+
+static void the_role_avoids_a_member_that_is_stopping(void **state)
+{
+    (void)state;
+    vxc_replica_note_shutdown(replica(second < third ? second : third));
+    turns(&c, SECOND / 4);
+    assert_int_equal(vxc_replica_transfer(replica(first), 0, NULL), 0);
+    turns(&c, SECOND / 4);
+    assert_int_equal(primary(&c), second < third ? third : second);
+}
+
+static void only_a_majority_of_several_clients_moves_the_role(void **state)
+{
+    (void)state;
+    vxc_replica_note_clients(replica(third), 0, VXC_STRANDED_CLIENTS_MIN - 1);
+    turns(&c, 3 * SECOND);
+    vxc_replica_note_clients(replica(first), VXC_STRANDED_CLIENTS_MIN, 0);
+    vxc_replica_note_clients(replica(third), 0, VXC_STRANDED_CLIENTS_MIN);
+    turns(&c, 3 * SECOND);
+    assert_int_equal(elections(), 0);
+    vxc_replica_note_clients(replica(first), 0, 0);
+    turns(&c, SECOND / 4);
+    assert_int_equal(primary(&c), third);
+}
+
+static void trials_that_do_not_help_become_rarer(void **state)
+{
+    enum { HOLD = VXC_HANDOVER_HOLD_MS_MIN / 1000 * SECOND };
+
+    (void)state;
+    for (uint64_t id = 1; id <= 3; id++) {
+        vxc_replica_note_clients(replica(id), 0, 10);
+    }
+    turns(&c, HOLD - SECOND);
+    assert_int_equal(elections(), 2); /* each member had the role once */
+    turns(&c, 3 * HOLD);
+    assert_in_range(elections(), 4, 8);
+    assert_true(replica(first)->handover.hold_ms >= 2 * VXC_HANDOVER_HOLD_MS_MIN);
+}
+
+/* ---- the write queue ---- */
+
+static void the_queue_limit_follows_the_throughput(void **state)
+{
+    (void)state;
+    for (int i = 0; i < SECOND; i++) { /* 10 MB/s */
+        write_async(50000);
+        cluster_turn(&c);
+    }
+    assert_in_range(vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW), 2000000, 3000000);
+    turns(&c, 5 * SECOND);
+    assert_int_equal(vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW),
+                     VXC_QUEUE_BYTES_MIN);
+    assert_int_equal(vxc_replica_queue_space(replica(second), VXC_PRIORITY_LOW), UINT64_MAX);
+}
+
+static void a_slow_commit_pauses_only_heavy_writers(void **state)
+{
+    (void)state;
+    disks[second].commit_runs = disks[third].commit_runs = true;
+    delay_commit(first);
+    for (int i = 0; i < 100 && vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW) > 0; i++) {
+        write_async(20000);
+        turns(&c, 3);
+    }
+    turns(&c, 3 * SECOND);
+    assert_false(vxc_freeze_holds_apply(&replica(first)->freeze));
+    assert_int_equal(vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW), 0);
+    assert_true(vxc_replica_queue_space(replica(first), VXC_PRIORITY_HIGH) > 0);
+    put(&c, first, "light", "v");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_read_does_not_wait_for_the_disk_of_the_primary),
+        TEST(a_read_does_not_wait_behind_entries),
+        TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
+        TEST(writes_continue_while_the_log_is_compacted),
+        TEST(a_primary_with_a_slow_disk_hands_over),
+        TEST(equally_slow_disks_keep_their_primary),
+        TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
+        TEST(the_role_avoids_a_member_with_an_apply_backlog),
+        TEST(the_role_avoids_a_member_that_is_stopping),
+        TEST(only_a_majority_of_several_clients_moves_the_role),
+        TEST(trials_that_do_not_help_become_rarer),
+        TEST(the_queue_limit_follows_the_throughput),
+        TEST(a_slow_commit_pauses_only_heavy_writers),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
