@@ -59,7 +59,7 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
     if (caller->throttled || caller->blocked || caller->leaving || vxc_delivery_is_full(caller) ||
         (caller->lease != NULL && caller->lease->expiring &&
          !VXC_PLANTED(lease_answered_while_expiring)) ||
-        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES) {
+        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES || caller->share.waiting_size != 0) {
         vxc_conn_pause(caller->conn);
     } else {
         vxc_conn_resume(caller->conn);
@@ -312,7 +312,11 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
         await(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : look_early(caller->head)) {
-        return true;
+        if (vxc_fairness_admit(caller, size)) {
+            return true;
+        }
+        vxc_conn_put_back(caller->conn);
+        return false;
     }
     vxc_conn_put_back(caller->conn);
     vxc_caller_block(caller);
@@ -678,6 +682,7 @@ void vxc_caller_close(struct vxc_caller *caller)
     vxc_delivery_free(caller);
     vxc_backlog_forget(caller);
     vxc_renewal_untrack(caller);
+    vxc_fairness_forget(caller);
     vxc_topology_unsubscribe(caller);
     caller->conn = NULL;
     caller->head = caller->tail = NULL;

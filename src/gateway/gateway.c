@@ -30,6 +30,7 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
         g->options.budget = &vxc_budget_usual;
     }
     LIST_INIT(&g->rounds.callers);
+    TAILQ_INIT(&g->fairness.paused);
     TAILQ_INIT(&g->access.denied);
     TAILQ_INIT(&g->access.changes);
     *out = g;
@@ -61,7 +62,11 @@ uint64_t vxc_gateway_now_ms(const struct vxc_gateway *g)
 
 bool vxc_gateway_full(const struct vxc_gateway *g)
 {
-    return g->stats.inflight_bytes - g->deferred_bytes > g->options.budget->inflight;
+    /* The write queue has its own limit, which pauses only the writers. */
+    const uint64_t queued =
+        vxc_gateway_has_replica(g) ? vxc_replica_queue_bytes(g->options.replica) : 0;
+
+    return g->stats.inflight_bytes - g->deferred_bytes > g->options.budget->inflight + queued;
 }
 
 void vxc_gateway_stats(const struct vxc_gateway *g, struct vxc_gateway_stats *stats)

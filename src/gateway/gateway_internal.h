@@ -7,6 +7,7 @@
 #include "fsm/session_access.h"
 #include "fsm/user.h"
 #include "gateway/audit.h"
+#include "gateway/fairness.h"
 #include "gateway/gateway.h"
 #include "gateway/limit.h"
 #include "gateway/slow.h"
@@ -205,6 +206,7 @@ struct vxc_caller {
     uint32_t scans;    /* reads of many rows that were queued since the last proposal */
     uint64_t bytes;
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
+    struct vxc_write_share share;
     struct vxc_slot slot;
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
@@ -317,6 +319,7 @@ struct vxc_gateway {
     uint64_t upgrade_due_ms; /* the state format is not proposed again before then */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
+    struct vxc_fairness fairness;
 };
 
 /* For measuring: one look at the clock per turn is enough, and cheap enough for each request. */

@@ -67,14 +67,6 @@ static uint64_t turn_replica(struct vxc_node *n)
     return vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
 }
 
-static int admission_percent(const struct vxc_node *n)
-{
-    if (!vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway)) {
-        return 0;
-    }
-    return vxc_node_has_replica(n) ? vxc_replica_admission_percent(n->replica) : 100;
-}
-
 /* Everything that was read in this turn is submitted, applied and answered here. */
 static uint64_t turn_started(struct vxc_node *n)
 {
@@ -89,7 +81,8 @@ static uint64_t turn_started(struct vxc_node *n)
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_transfers(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
-    vxc_listener_admit(n->listener, admission_percent(n));
+    vxc_listener_admit(n->listener,
+                       vxc_node_takes_requests(n) && !vxc_gateway_full(n->gateway) ? 100 : 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);

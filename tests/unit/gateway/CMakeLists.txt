@@ -2,7 +2,8 @@ vxc_test(gateway route LINK vxc_gateway)
 # The gateway over a real state machine and a replica that the test plays.
 set(PUPPET)
 foreach(function propose read is_primary is_ready status members add_standby promote remove transfer
-        checkpoint ask_commit prepares_successor successor epoch lag_ms write_must_wait)
+        checkpoint ask_commit prepares_successor successor epoch lag_ms write_must_wait
+        queue_space queue_bytes await_queue)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
 vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
@@ -17,7 +18,7 @@ foreach(name right revocation)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()
-foreach(name changes lease node_start read)
+foreach(name changes fairness lease node_start read)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()

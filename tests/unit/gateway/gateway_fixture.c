@@ -30,6 +30,9 @@ int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *pr
 uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
 __typeof__(vxc_replica_write_must_wait) __wrap_vxc_replica_write_must_wait;
+__typeof__(vxc_replica_queue_space) __wrap_vxc_replica_queue_space;
+__typeof__(vxc_replica_queue_bytes) __wrap_vxc_replica_queue_bytes;
+__typeof__(vxc_replica_await_queue) __wrap_vxc_replica_await_queue;
 uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
@@ -72,6 +75,30 @@ bool __wrap_vxc_replica_write_must_wait(struct vxc_replica *r, enum vxc_write_cl
 {
     (void)size;
     return r->growth_waits && write_class == VXC_WRITE_GROWTH;
+}
+
+uint64_t __wrap_vxc_replica_queue_bytes(const struct vxc_replica *r)
+{
+    uint64_t bytes = 0;
+
+    for (unsigned i = 0; i < r->proposal_count; i++) {
+        bytes += r->proposals[i].command.size;
+    }
+    return bytes;
+}
+
+uint64_t __wrap_vxc_replica_queue_space(const struct vxc_replica *r,
+                                        enum vxc_write_priority priority)
+{
+    const uint64_t limit = r->queue_limit * (1 + (uint64_t)priority);
+    const uint64_t bytes = __wrap_vxc_replica_queue_bytes(r);
+
+    return limit == 0 ? UINT64_MAX : limit > bytes ? limit - bytes : 0;
+}
+
+void __wrap_vxc_replica_await_queue(struct vxc_replica *r)
+{
+    (void)r;
 }
 
 bool __wrap_vxc_replica_is_primary(const struct vxc_replica *r)

@@ -20,6 +20,7 @@ struct vxc_replica {
     bool primary, ready;
     bool prepares_successor;
     bool growth_waits;
+    uint64_t queue_limit; /* bytes for each priority; 0 = none */
     uint64_t term, primary_id, successor;
     uint64_t round; /* 0 = alone: reads need none */
     uint64_t lag_ms;
