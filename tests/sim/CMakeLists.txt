@@ -3,7 +3,7 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c history.c epochs.c lag.c beliefs.c tcp.c
-    leases/faults.c leases/scenario.c space/scenario.c space/writer.c
+    leases/faults.c leases/scenario.c limited/scenario.c limited/tenant.c space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
     sites/disaster.c sites/failover.c sites/layout.c sites/request.c sites/scenario.c sites/switchover.c
@@ -42,6 +42,7 @@ vxc_seeds(sim.discovery extended 1 400 --workload discovery)
 vxc_seeds(sim.discovery_sweep extended 0 384 --workload discovery-sweep)
 vxc_seeds(sim.leases extended 1 60 ${leases})
 vxc_seeds(sim.leases_one_node extended 1 60 ${leases} --nodes 1)
+vxc_seeds(sim.limited extended 1 42 --workload limited)
 vxc_seeds(sim.sites extended 1 27 --workload sites --seconds 20)
 vxc_seeds(sim.space extended 1 6 ${space})
 vxc_seeds(sim.space_one_node extended 1 6 --workload space --nodes 1)
@@ -55,6 +56,7 @@ vxc_long_seeds(sim_access 200001 300 ${access} --seconds 30)
 vxc_long_seeds(sim_discovery 200001 3000 --workload discovery)
 vxc_long_seeds(sim_discovery_sweep 384 1920 --workload discovery-sweep)
 vxc_long_seeds(sim_leases 200001 500 ${leases})
+vxc_long_seeds(sim_limited 200001 210 --workload limited --nodes 5 --seconds 20)
 vxc_long_seeds(sim_sites 200001 500 ${sites} --seconds 30)
 vxc_long_seeds(sim_space 200001 60 ${space})
 

@@ -55,8 +55,10 @@ static void submit(struct vxc_log_device *base, struct vxc_log_write *write)
     node->flights++;
     write->next = (struct vxc_log_write *)(uintptr_t)node->flights; /* the device's own: a number */
     device->flights[at] = (struct flight){.write = write};
-    sim_after(node->world, node_flush_ns(node), on_done, device,
-              node->flights * IN_FLIGHT_MAX + at);
+    sim_after(node->world,
+              node_flush_ns(node) + sim_transfer_ns(node->world, &node->disk_busy_ns,
+                                                    node->disk_bytes_per_s, write->size),
+              on_done, device, node->flights * IN_FLIGHT_MAX + at);
 }
 
 static struct vxc_log_write *collect(struct vxc_log_device *base)

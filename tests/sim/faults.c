@@ -35,6 +35,7 @@ enum fault {
     FAULT_MEMBERS,
     FAULT_HUNG_DISK,
     FAULT_LOSS,
+    FAULT_BANDWIDTH,
     FAULT_KINDS,
 };
 
@@ -111,6 +112,22 @@ static void slow_disks(struct world *world, struct node *node)
             sim_after(world, duration_ns, on_quick_disk, &world->nodes[id], 0);
         }
     }
+}
+
+static void on_full_bandwidth(struct world *world, void *subject, uint64_t number)
+{
+    struct node *node = subject;
+
+    (void)world, (void)number;
+    node->disk_bytes_per_s = node->link_bytes_per_s = node->disk_busy_ns = 0;
+}
+
+static void limit_bandwidth(struct world *world, struct node *node)
+{
+    const uint64_t rate = sim_between(&world->faults, 8000, 40000);
+
+    *(sim_chance(&world->faults, 500) ? &node->disk_bytes_per_s : &node->link_bytes_per_s) = rate;
+    sim_after(world, sim_between(&world->faults, 100, 5000) * SIM_MS, on_full_bandwidth, node, 0);
 }
 
 static void hang_disk(struct world *world, struct node *node, uint64_t duration_ms)
@@ -273,6 +290,9 @@ static void strike(struct world *world, enum fault fault, struct node *node)
     case FAULT_HUNG_DISK:
         hang_disk(world, node, sim_between(s, 100, HANG_MS_MAX));
         break;
+    case FAULT_BANDWIDTH:
+        limit_bandwidth(world, node);
+        break;
     case FAULT_LOSS:
         if (world->sites == NULL) { /* that workload loses whole sites */
             members_lose(world, node);
@@ -325,7 +345,7 @@ static void leave_some(struct world *world)
 
     if (node != NULL && sim_chance(&world->faults, HANG_ON_PER_MILLE)) {
         hang_disk(world, node, HANG_ON_MS);
-        if (!members_are_enough(world) || members_are_changing(world)) {
+        if (!members_are_enough(world) || !members_will_be_enough(world)) {
             node->hung_until_ns = world->now_ns;
         }
     }
@@ -350,6 +370,7 @@ void faults_heal(struct world *world)
         node->disk.full = false;
         node->disk.calls_left = 0;
         node->flush_us = NODE_FLUSH_US;
+        on_full_bandwidth(world, node, 0);
         node->stalled_until_ns = 0;
         node->hung_until_ns = node->paused_until_ns = world->now_ns;
         if (node->up && node->device != NULL) {

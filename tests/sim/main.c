@@ -46,7 +46,7 @@ static const char usage[] =
     "                   discovery: cluster formation; discovery-sweep: a crash at each step of "
     "it;\n"
     "                   sites: switchovers and failovers; leases: session expiry;\n"
-    "                   space: full disks\n"
+    "                   space: full disks; limited: slow disks and links, and overload\n"
     "  --coverage       access: fails unless each request kind was permitted and denied;\n"
     "                   sites, leases, space: fails unless each scenario occurred\n"
     "  --trace          prints every event\n"
@@ -122,8 +122,8 @@ static enum sim_workload workload(const char *name)
             return w;
         }
     }
-    fail_usage(
-        "--workload must be data, access, discovery, discovery-sweep, sites, leases or space");
+    fail_usage("--workload must be data, access, discovery, discovery-sweep, sites, leases, space "
+               "or limited");
 }
 
 static unsigned processors(void)
@@ -146,7 +146,11 @@ static void check_options(const struct all *all, bool has_seconds, bool has_node
     if (has_seconds && chosen == SIM_WORKLOAD_SPACE) {
         fail_usage("--seconds does not apply to space, which fills and empties its disks once");
     }
-    if (all->needs_coverage && (chosen == SIM_WORKLOAD_DATA || sim_is_discovery(chosen))) {
+    if (chosen == SIM_WORKLOAD_LIMITED && (all->options.nodes < 3 || all->options.seconds < 10)) {
+        fail_usage("limited needs at least 3 nodes and 10 seconds");
+    }
+    if (all->needs_coverage && (chosen == SIM_WORKLOAD_DATA || chosen == SIM_WORKLOAD_LIMITED ||
+                                sim_is_discovery(chosen))) {
         fail_usage("--coverage requires --workload access, sites, leases or space");
     }
 }

@@ -216,8 +216,8 @@ struct voters {
     uint64_t lost; /* one of them; 0: nobody */
 };
 
-/* As this node knows them. */
-static struct voters voters(const struct node *node)
+/* As this node knows them, after the change unless that is NULL. */
+static struct voters voters(const struct node *node, const struct node_change *change)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(node->replica, members);
@@ -226,7 +226,8 @@ static struct voters voters(const struct node *node)
     for (uint32_t i = 0; i < count; i++) {
         const struct node *other = &node->world->nodes[members[i].id];
 
-        if (members[i].role != VXC_MEMBER_VOTER) {
+        if (change != NULL && change->id == members[i].id ? change->kind != CHANGE_PROMOTE
+                                                          : members[i].role != VXC_MEMBER_VOTER) {
             continue;
         }
         found.count++;
@@ -244,7 +245,7 @@ void members_lose(struct world *world, struct node *node)
     if (primary == NULL) {
         return;
     }
-    now = voters(primary);
+    now = voters(primary, NULL);
     if (now.well > now.count / 2 + 1) {
         if (node->voted && sim_chance(&world->members, STATE_LOSS_PER_MILLE)) {
             images_lose_state(node);
@@ -264,7 +265,7 @@ bool members_are_enough(const struct world *world)
         const struct node *node = &world->nodes[id];
 
         if (node->up && !node->removed) {
-            const struct voters known = voters(node);
+            const struct voters known = voters(node, NULL);
 
             if (known.count > 0 && known.well <= known.count / 2) {
                 return false;
@@ -275,16 +276,18 @@ bool members_are_enough(const struct world *world)
     return has_quorum;
 }
 
-bool members_are_changing(const struct world *world)
+bool members_will_be_enough(const struct world *world)
 {
-    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        for (unsigned i = 0; world->nodes[id].up && i < NODE_CHANGES_MAX; i++) {
-            if (world->nodes[id].changes[i].busy) {
-                return true;
+    for (const struct node *node = &world->nodes[1]; node <= &world->nodes[SIM_NODES_MAX]; node++) {
+        for (unsigned i = 0; node->up && i < NODE_CHANGES_MAX; i++) {
+            const struct voters next = voters(node, &node->changes[i]);
+
+            if (node->changes[i].busy && next.well <= next.count / 2) {
+                return false;
             }
         }
     }
-    return false;
+    return true;
 }
 
 void members_change(struct world *world)
@@ -296,7 +299,7 @@ void members_change(struct world *world)
     if (primary == NULL) {
         return;
     }
-    now = voters(primary);
+    now = voters(primary, NULL);
     if (what == 0) {
         carry_out(
             world, primary,

@@ -15,8 +15,8 @@ void members_lose(struct world *world, struct node *node);
 /* Could those that are neither lost nor have a disk that hangs elect a primary in every
  * configuration that one of them knows? */
 bool members_are_enough(const struct world *world);
-/* True while a change is in flight, which may still alter the quorum. */
-bool members_are_changing(const struct world *world);
+/* The same for the configuration that each pending change leads to. */
+bool members_will_be_enough(const struct world *world);
 /* True when the proposal was one of these. */
 bool members_on_result(struct node *node, const struct vxc_proposal *proposal,
                        const struct vxc_result *result);

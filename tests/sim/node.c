@@ -459,6 +459,12 @@ void node_enter(struct node *node, enum vxc_state state)
     node->state = state;
 }
 
+/* The other workloads shrink the limits, so that little data reaches them. */
+static bool has_usual_limits(const struct node *node)
+{
+    return node->world->options.workload == SIM_WORKLOAD_LIMITED;
+}
+
 int node_open_log(struct node *node, struct vxc_error *err)
 {
     struct vxc_log_options options = {.node_id = node->member_id, .segment_size = SEGMENT_SIZE};
@@ -466,6 +472,8 @@ int node_open_log(struct node *node, struct vxc_error *err)
 
     if (node->disk.size != 0) {
         options.segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(node->folder));
+    } else if (has_usual_limits(node)) {
+        options.segment_size = VXC_LOG_SEGMENT_SIZE_MIN;
     }
     (void)snprintf(path, sizeof path, "%s/log", node->folder);
     node->device = device_create(node);
@@ -571,7 +579,10 @@ static const struct vxc_budget *budget_of(const struct node *node)
 
     tight = vxc_budget_usual;
     tight.inflight = 24 * VXC_KIB;
-    return node->disk.size == 0 && (node->world->seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
+    return node->disk.size == 0 && !has_usual_limits(node) &&
+                   (node->world->seed / 7 + node->id) % 4 == 0
+               ? &tight
+               : NULL;
 }
 
 static void give_status(void *data, struct vxc_buffer *out)
@@ -615,7 +626,9 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .sync_log_bytes = node->sync_log_bytes,
         .trailing_bytes = node->trailing_bytes,
         /* a few entries, so that the bound is often met; a long round trip needs more */
-        .inflight_bytes = node->trailing_bytes / (node->world->sites != NULL ? 4 : 64),
+        .inflight_bytes = has_usual_limits(node)
+                              ? 0
+                              : node->trailing_bytes / (node->world->sites != NULL ? 4 : 64),
         .retention_bytes = node->retention_bytes,
         .budget = budget_of(node),
         .apply_work = work_limit(node, 1),

@@ -58,6 +58,11 @@ struct node {
     bool removed; /* and is in none any more: it stays down */
     bool lost;    /* nobody starts it again: the others remove it, or have to do without */
 
+    /* bandwidth; 0 = unlimited */
+    uint64_t disk_bytes_per_s; /* of the log */
+    uint64_t link_bytes_per_s; /* to each peer */
+    uint64_t disk_busy_ns;     /* when the submitted writes are transferred */
+
     /* the clock */
     struct vxc_clock clock;
     uint64_t clock_ns, clock_at_ns; /* it showed the one at the world's other */

@@ -11,6 +11,8 @@
 enum {
     UNDER_WAY_MAX = 32,    /* messages; then the sender's socket is full */
     MESSAGE_BYTES = 65536, /* asked of the replica at a time */
+    FRAME_BYTES = 64,      /* of a message, without its entries */
+    PART_MS = 20,          /* between the packets of a message on a limited link */
     CONNECT_MS_MAX = 60,   /* until a connection is there again */
     LINGER_MS_MAX = 2500,  /* until a connection that lost something breaks */
 };
@@ -140,13 +142,41 @@ static void on_arrived(struct world *world, void *subject, uint64_t number)
     node_wake(to, NODE_WAKE_FRAMES);
 }
 
-static void post(struct world *world, struct link *link, struct letter *letter)
+static void on_part(struct world *world, void *subject, uint64_t connection)
 {
-    const uint64_t at_ns = world->now_ns + link->delay_ns + latency_ns(world);
+    struct link *link = subject;
+
+    if (link->open && link->number == connection && !link->cut && !link->severed) {
+        link->has_part = true;
+        node_wake(&world->nodes[link->to], NODE_WAKE_FRAMES);
+    }
+}
+
+/* When a message arrives that is sent after all earlier ones. */
+static uint64_t queue_behind(struct world *world, struct link *link, const struct letter *letter,
+                             uint64_t delay_ns)
+{
+    const uint64_t begun_ns = link->busy_ns > world->now_ns ? link->busy_ns : world->now_ns;
+    const uint64_t at_ns =
+        world->now_ns + delay_ns +
+        sim_transfer_ns(world, &link->busy_ns, world->nodes[link->from].link_bytes_per_s,
+                        FRAME_BYTES + size_of(&letter->message));
+
+    for (uint64_t ns = begun_ns + PART_MS * SIM_MS; ns < link->busy_ns; ns += PART_MS * SIM_MS) {
+        sim_at(world, ns + delay_ns, on_part, link, link->number);
+    }
+    link->latest_ns = at_ns > link->latest_ns ? at_ns : link->latest_ns + 1;
+    return link->latest_ns;
+}
+
+static void post(struct world *world, struct link *link, struct letter *letter, bool is_urgent)
+{
+    const uint64_t delay_ns = link->delay_ns + latency_ns(world);
+    const uint64_t at_ns =
+        is_urgent ? world->now_ns + delay_ns : queue_behind(world, link, letter, delay_ns);
 
     letter->connection = link->number;
     link->under_way++;
-    link->latest_ns = at_ns > link->latest_ns ? at_ns : link->latest_ns + 1;
     if (link->cut || link->severed) {
         letter->lost = link->swallowed = true;
     } else if (sim_chance(&world->network, world->lossy_per_mille)) {
@@ -155,7 +185,7 @@ static void post(struct world *world, struct link *link, struct letter *letter)
     if (letter->lost) {
         sim_trace(world, SIM_TRACE_LOST, link->from, link->to, (uint64_t)letter->message.type, 0);
     }
-    sim_at(world, link->latest_ns, on_arrived, letter, 0);
+    sim_at(world, at_ns, on_arrived, letter, 0);
 }
 
 void peers_send(struct node *node)
@@ -175,7 +205,10 @@ void peers_send(struct node *node)
             if (world->sites != NULL) {
                 sites_on_send(node, &message);
             }
-            post(world, link, seal(world, node->id, id, &message));
+            post(world, link, seal(world, node->id, id, &message), false);
+        }
+        if (link->open && vxc_replica_next_urgent(node->replica, link->member_id, &message)) {
+            post(world, link, seal(world, node->id, id, &message), true);
         }
     }
 }
@@ -215,6 +248,10 @@ void peers_receive(struct node *node)
             }
             burn(letter);
         }
+        if (link->has_part) {
+            link->has_part = false;
+            vxc_replica_receive_part(node->replica, back->member_id);
+        }
     }
 }
 
@@ -225,6 +262,8 @@ static void close_way(struct link *link)
     link->open = false;
     link->number++;
     link->under_way = 0;
+    link->busy_ns = 0;
+    link->has_part = false;
     link->swallowed = false;
     link->gone_told = false;
     while (link->first != NULL) {

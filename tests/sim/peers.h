@@ -23,6 +23,8 @@ struct link {
     bool swallowed;              /* something was: the connection is to break */
     unsigned under_way;          /* messages sent and not arrived */
     uint64_t latest_ns;          /* nothing sent later arrives earlier */
+    uint64_t busy_ns;            /* when the bytes that were sent have left, on a limited link */
+    bool has_part;               /* of a message, which `to` has not noticed yet */
     bool gone_told;              /* `from` knows that there is none */
     struct letter *first, *last; /* arrived, and not looked at by `to` yet */
 };

@@ -31,6 +31,7 @@
  *   sites/     a fourth one: switchovers and failovers between sites (sites/sites.h)
  *   leases/    a fifth one: sessions under faults of known duration (leases/leases.h)
  *   space/     a sixth one: admission on disks of a fixed size (space/space.h)
+ *   limited/   a seventh one: availability with limited bandwidth (limited/limited.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -73,6 +74,7 @@ enum sim_workload {
     SIM_WORKLOAD_SITES,
     SIM_WORKLOAD_LEASES,
     SIM_WORKLOAD_SPACE,
+    SIM_WORKLOAD_LIMITED,
     SIM_WORKLOADS,
 };
 extern const char *const sim_workload_names[SIM_WORKLOADS];
@@ -104,6 +106,10 @@ typedef void (*sim_event_cb)(struct world *world, void *subject, uint64_t number
 void sim_at(struct world *world, uint64_t at_ns, sim_event_cb run, void *subject, uint64_t number);
 void sim_after(struct world *world, uint64_t delay_ns, sim_event_cb run, void *subject,
                uint64_t number);
+
+/* Queues a transfer on a disk or link that is busy until *busy_ns. Returns ns until it is done. */
+uint64_t sim_transfer_ns(const struct world *world, uint64_t *busy_ns, uint64_t bytes_per_s,
+                         uint64_t bytes);
 
 /* Runs the events of the next `ms`. Not from within an event. */
 void sim_run_for(struct world *world, uint64_t ms);

@@ -7,6 +7,7 @@
 #include "faults.h"
 #include "heap.h"
 #include "leases/leases.h"
+#include "limited/limited.h"
 #include "sites/sites.h"
 #include "space/space.h"
 #include "users.h"
@@ -23,7 +24,7 @@ struct world *sim_world;
 enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
 
 const char *const sim_workload_names[SIM_WORKLOADS] = {
-    "data", "access", "discovery", "discovery-sweep", "sites", "leases", "space"};
+    "data", "access", "discovery", "discovery-sweep", "sites", "leases", "space", "limited"};
 
 bool sim_is_discovery(enum sim_workload workload)
 {
@@ -198,6 +199,16 @@ _Noreturn void sim_broken(const char *format, ...)
     _exit(3);
 }
 
+uint64_t sim_transfer_ns(const struct world *world, uint64_t *busy_ns, uint64_t bytes_per_s,
+                         uint64_t bytes)
+{
+    if (bytes_per_s == 0) {
+        return 0;
+    }
+    *busy_ns = (*busy_ns > world->now_ns ? *busy_ns : world->now_ns) + bytes * SIM_S / bytes_per_s;
+    return *busy_ns - world->now_ns;
+}
+
 void *sim_must(void *memory)
 {
     if (memory == NULL) {
@@ -241,6 +252,12 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
         X(crashes, "crashes")
         X(elections, "elections")
         SIM_DISCOVERY_COUNTS(X)
+        return;
+    }
+    if (workload == SIM_WORKLOAD_LIMITED) {
+        X(acknowledged, "acknowledged")
+        X(held_writes, "held_writes")
+        X(elections, "elections")
         return;
     }
     if (workload == SIM_WORKLOAD_SPACE) {
@@ -401,6 +418,8 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
         discovery_run(&world);
     } else if (options->workload == SIM_WORKLOAD_SPACE) {
         space_run(&world);
+    } else if (options->workload == SIM_WORKLOAD_LIMITED) {
+        limited_run(&world);
     } else {
         run_cluster(&world);
     }

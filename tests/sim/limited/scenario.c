@@ -1,0 +1,161 @@
+#include "limited.h"
+
+#include "base/order.h"
+#include "sim/world.h"
+#include "tenant.h"
+
+#include <inttypes.h>
+
+enum {
+    STEP_MS = 50,
+    START_MS = 5000,
+    PAUSE_MS_MAX = 3000,     /* of the light writer */
+    READ_PAUSE_MS_MAX = 500, /* of the light reader, unless the primary changes */
+    CAPACITY = 1000 * 1000,  /* bytes per second of a limited disk or link */
+    HEAVY_WRITERS = 4,
+    HEAVY_SIZE = 20000,
+    LARGE_SIZE = 4 * CAPACITY,
+    GOODPUT_PERCENT_MIN = 70, /* the log also has padding and the light tenant's writes */
+};
+
+/* The seed selects one. Those before FIRST_SHARED degrade one member. */
+enum limit {
+    SLOW_DISK,
+    HUNG_DISK,
+    FULL_DISK,
+    SLOW_LINK,
+    FIRST_SHARED,
+    OVERLOADED_DISKS = FIRST_SHARED,
+    OVERLOADED_LINKS,
+    LARGE_VALUE,
+    LIMITS,
+};
+
+static const char *const limit_names[LIMITS] = {
+    "a slow disk",      "a hung disk",      "a full disk",  "a slow link",
+    "overloaded disks", "overloaded links", "a large value"};
+
+struct run {
+    struct world *world;
+    enum limit limit;
+    bool degrades_primary;
+    struct tenant reader, writer, heavy[HEAVY_WRITERS];
+};
+
+static void start_tenants(struct run *run)
+{
+    /* Overload is 2 or 10 times the capacity. */
+    const unsigned interval_ms = run->limit < FIRST_SHARED            ? 80
+                                 : sim_chance(&run->world->load, 500) ? 40
+                                                                      : 8;
+
+    run->reader = (struct tenant){.world = run->world,
+                                  .namespace_name = "light",
+                                  .interval_ms = STEP_MS,
+                                  .in_flight_max = 1,
+                                  .requests_left = UINT64_MAX};
+    run->writer = run->reader;
+    run->writer.value_size = 100;
+    tenant_start(&run->reader);
+    tenant_start(&run->writer);
+    for (struct tenant *t = run->heavy; t < run->heavy + HEAVY_WRITERS; t++) {
+        *t = (struct tenant){.world = run->world,
+                             .namespace_name = "heavy",
+                             .value_size = run->limit == LARGE_VALUE ? LARGE_SIZE : HEAVY_SIZE,
+                             .interval_ms = interval_ms,
+                             .in_flight_max = 100};
+        tenant_start(t);
+    }
+}
+
+static void limit_node(struct node *node, enum limit limit)
+{
+    const uint64_t rate =
+        limit < FIRST_SHARED ? sim_between(&node->world->faults, 1000, CAPACITY / 2) : CAPACITY;
+
+    if (limit == HUNG_DISK) {
+        node->hung_until_ns = UINT64_MAX / 2;
+    } else if (limit == FULL_DISK) {
+        node->disk.full = true;
+    } else if (limit == SLOW_DISK || limit == OVERLOADED_DISKS) {
+        node->disk_bytes_per_s = rate;
+    } else {
+        node->link_bytes_per_s = rate;
+    }
+}
+
+static void impose_limit(struct run *run)
+{
+    struct world *world = run->world;
+    const struct node *primary = node_primary(world);
+
+    if (primary == NULL) {
+        sim_violation(world, "liveness: no primary after %d ms without faults", START_MS);
+    }
+    run->degrades_primary = run->limit < FIRST_SHARED && sim_chance(&world->faults, 750);
+    const uint64_t victim =
+        run->degrades_primary ? primary->id : primary->id % world->options.nodes + 1;
+
+    sim_trace(world, SIM_TRACE_FAULT, run->limit, victim, 0, 0);
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        if (id == victim || run->limit >= FIRST_SHARED) {
+            limit_node(&world->nodes[id], run->limit);
+        }
+    }
+    for (unsigned i = 0; i < HEAVY_WRITERS; i++) {
+        run->heavy[i].requests_left = run->limit == LARGE_VALUE ? i == 0 : UINT64_MAX;
+    }
+}
+
+static void check_pause(const struct run *run, const struct tenant *tenant, uint64_t limit_ms)
+{
+    if (run->world->now_ns - tenant->success_ns > limit_ms * SIM_MS) {
+        sim_violation(run->world, "availability: with %s, no light %s succeeded for %" PRIu64 " ms",
+                      limit_names[run->limit], tenant->value_size > 0 ? "write" : "read", limit_ms);
+    }
+}
+
+static void check_goodput(const struct run *run, uint64_t seconds)
+{
+    const uint64_t possible = run->limit == LARGE_VALUE ? LARGE_SIZE : CAPACITY * seconds;
+    uint64_t bytes = 0;
+
+    for (const struct tenant *t = run->heavy; t < run->heavy + HEAVY_WRITERS; t++) {
+        bytes += t->successes * t->value_size;
+    }
+    if (!run->degrades_primary && bytes * 100 < possible * GOODPUT_PERCENT_MIN) {
+        sim_violation(run->world,
+                      "availability: with %s, only %" PRIu64 " of %" PRIu64 " bytes were written",
+                      limit_names[run->limit], bytes, possible);
+    }
+}
+
+void limited_run(struct world *world)
+{
+    static struct run run;
+    uint64_t elections;
+
+    run = (struct run){.world = world, .limit = (enum limit)(world->seed % LIMITS)};
+    world->healed = true;
+    peers_heal(world);
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        node_boot(&world->nodes[id]);
+    }
+    start_tenants(&run);
+    sim_run_for(world, START_MS);
+    elections = world->counts.elections;
+    impose_limit(&run);
+    for (uint64_t ms = 0; ms < world->options.seconds * 1000ull; ms += STEP_MS) {
+        /* The log is ordered, so later writes wait while a large value is replicated. */
+        const uint64_t transfer_ms = run.limit == LARGE_VALUE ? LARGE_SIZE / (CAPACITY / 1000) : 0;
+
+        sim_run_for(world, STEP_MS);
+        check_pause(&run, &run.writer, PAUSE_MS_MAX + transfer_ms);
+        check_pause(&run, &run.reader, run.degrades_primary ? PAUSE_MS_MAX : READ_PAUSE_MS_MAX);
+        if (world->counts.elections > elections + run.degrades_primary) {
+            sim_violation(world, "availability: %s caused a needless election",
+                          limit_names[run.limit]);
+        }
+    }
+    check_goodput(&run, world->options.seconds);
+}
