@@ -55,6 +55,16 @@ static bool writes_delayed(const struct vxc_subject *s, struct vxc_finding *f)
                s->status->write_delay_ms / 1000);
 }
 
+/* The member's own report, unless a more specific rule has its cause. */
+static bool impaired(const struct vxc_subject *s, struct vxc_finding *f)
+{
+    const struct vxc_status *n = s->status;
+
+    return n->impaired_ms >= VXC_HEALTH_IMPAIRED_MS && !n->no_space && n->flush_slow_ms <= 0 &&
+           SET(f->cause, "degraded or overloaded for %" PRId64 " s: %s", n->impaired_ms / 1000,
+               n->impairment_cause);
+}
+
 /* ---- limits ---- */
 
 static bool describe_bound(const struct vxc_status_usage *bound, struct vxc_finding *f,
@@ -283,6 +293,8 @@ const struct vxc_rule vxc_node_rules[] = {
      "writes are rejected", "find the members that lack disk space or memory", "vxc status"},
     {"writes_delayed", "writes", "writes", VXC_CRITICAL, VXC_PER_NODE, 0, writes_delayed,
      "writes are delayed", "compare the fsync latency and lag of the voters", "vxc top"},
+    {"impaired", "members", "members", VXC_WARNING, VXC_PER_NODE, 0, impaired,
+     "degraded or overloaded", "check its disk, CPU and network, and the write load", "vxc top"},
     {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_BOUND, VXC_RULE_ON_PRIMARY,
      bound_reached, "", "find out what uses them", "vxc session list"},
     {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_BOUND, 0, bound_near, "",

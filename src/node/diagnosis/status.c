@@ -195,6 +195,7 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
         .commit_index = number(json, "commit_index"),
         .applied_index = number(json, "applied_index"),
         .checkpoint_index = number(json, "checkpoint_index"),
+        .impaired_ms = number(json, "impaired_ms"),
         .write_delay_ms = number(json, "write_delay_ms"),
         .sessions = number(json, "sessions"),
     };
@@ -203,6 +204,7 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
     read_hex_id(json, "start_id", s->start_id);
     READ_TEXT(json, "cluster_conflict", s->cluster_conflict);
     READ_TEXT(json, "checkpoint_digest", s->checkpoint_digest);
+    READ_TEXT(json, "impairment_cause", s->impairment_cause);
     READ_TEXT(json, "write_rejection", s->write_rejection);
     read_storage(json, s);
     read_certificate(json, s);

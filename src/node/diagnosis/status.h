@@ -53,6 +53,8 @@ struct vxc_status {
     char checkpoint_digest[VXC_STATUS_WORD_SIZE];
     char write_rejection[VXC_STATUS_TEXT_SIZE];
     int64_t write_delay_ms;
+    char impairment_cause[VXC_STATUS_TEXT_SIZE];
+    int64_t impaired_ms;
 
     bool no_space;
     char trouble[VXC_STATUS_TEXT_SIZE / 2];

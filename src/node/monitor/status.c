@@ -412,6 +412,9 @@ static void put_admission(struct writer *w, const struct replicated *r)
     text(w, "write_rejection",
          vxc_admission_waits(r->write) || r->write == VXC_ACCEPT ? ""
                                                                  : vxc_admissions[r->write].text);
+    text(w, "impairment", vxc_impairments[status->impairment].name);
+    text(w, "impairment_cause", vxc_impairments[status->impairment].text);
+    number(w, "impaired_ms", status->impaired_ms);
     if (status->headroom_bytes != UINT64_MAX) {
         number(w, "disk_headroom_bytes", status->headroom_bytes);
         number(w, "disk_shortfall_bytes", status->shortfall_bytes);

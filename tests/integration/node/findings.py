@@ -192,6 +192,7 @@ CASES = [
     ("repairing:warning", Cluster().set([2], {"role": "repairing"})),
     ("apply_backlog", Cluster().set([1], {"applied_index": 49999 - T["BEHIND_ENTRIES"]})),
     ("writes_rejected", Cluster().set([1], {"write_rejection": "no space: the disks of too many members are full"})),
+    ("impaired", Cluster().set([2], {"impaired_ms": T["IMPAIRED_MS"], "impairment_cause": "it has a backlog"})),
     ("writes_delayed", Cluster().set([1], {"write_delay_ms": T["WRITE_DELAY_MS"]})),
     ("bound_reached", bound(1, "quota", (1 << 20) - T["WRITE_BYTES"] + 1, 1 << 20)),
     ("bound_reached", bound(1, "sessions", 100, 100)),
