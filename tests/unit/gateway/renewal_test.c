@@ -1,4 +1,5 @@
-/* Liveness never waits for data: contact and unrequested renewals (docs/reference/leases.md). */
+/* Liveness never waits for data: contact and unrequested renewals (docs/reference/leases.md).
+ * Clients are static, because the teardown closes them if a test fails. */
 #include "gateway_fixture.h"
 
 #include "base/limits.h"
@@ -140,7 +141,7 @@ static void expect_expiry_after(struct world *w, uint64_t ms)
 
 static void an_idle_connection_gets_no_renewal(void **state)
 {
-    struct client c;
+    static struct client c;
 
     (void)open_session(*state, &c, RENEWALS);
     expect_expiry_after(*state, TIMEOUT_MS);
@@ -152,7 +153,7 @@ static void an_idle_connection_gets_no_renewal(void **state)
 static void a_renewal_overtakes_events(void **state)
 {
     struct world *w = *state;
-    struct client c;
+    static struct client c;
     const uint64_t session = open_session(w, &c, RENEWALS);
 
     fall_behind(&c, 60000);
@@ -170,7 +171,7 @@ static void a_renewal_overtakes_events(void **state)
 
 static void a_renewal_overtakes_a_write_that_waits_for_the_disk(void **state)
 {
-    struct client holder, sessionless, released;
+    static struct client holder, sessionless, released;
     const uint64_t session = open_session(*state, &holder, RENEWALS);
 
     (void)open_session(*state, &released, 0);
@@ -193,7 +194,7 @@ static void a_renewal_states_only_what_preceded_its_round(void **state)
     struct world *w = *state;
     const uint64_t start_ms = w->now_ms;
     struct vxc_message m;
-    struct client c;
+    static struct client c;
 
     (void)open_session(w, &c, RENEWALS);
     w->replica.round = 1;
@@ -215,7 +216,7 @@ static void a_renewal_states_only_what_preceded_its_round(void **state)
 static void a_pause_counts_as_contact_for_a_limited_time(void **state)
 {
     struct world *w = *state;
-    struct client c;
+    static struct client c;
 
     (void)open_session(w, &c, RENEWALS);
     w->replica.growth_waits = true;
@@ -231,7 +232,7 @@ static void a_pause_counts_as_contact_for_a_limited_time(void **state)
 static void a_paused_client_expires_if_its_machine_is_unreachable(void **state)
 {
     struct world *w = *state;
-    struct client c;
+    static struct client c;
 
     (void)open_session(w, &c, RENEWALS);
     w->replica.growth_waits = true;
@@ -245,7 +246,7 @@ static void part_of_a_frame_counts_as_contact(void **state)
 {
     struct world *w = *state;
     const struct vxc_message put = put_of(VALUE_SIZE);
-    struct client c;
+    static struct client c;
 
     (void)open_session(w, &c, RENEWALS);
     const uint64_t before = vxc_conn_received_bytes(c.conn);
@@ -264,7 +265,7 @@ static void part_of_a_frame_counts_as_contact(void **state)
 
 static void a_released_client_lives_while_it_consumes_events(void **state)
 {
-    struct client c;
+    static struct client c;
 
     (void)open_session(*state, &c, 0);
     fall_behind(&c, 60000);
@@ -288,7 +289,7 @@ static void send_get(struct client *c)
 
 static void a_call_waits_behind_a_short_backlog(void **state)
 {
-    struct client c;
+    static struct client c;
 
     (void)open_session(*state, &c, RENEWALS);
     fall_behind(&c, VXC_BACKLOG_DRAIN_MS_MAX - 500);
@@ -303,7 +304,7 @@ static void a_call_behind_a_long_backlog_causes_a_resync(void **state)
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_SESSION_RESUME);
     uint8_t secret[16];
-    struct client c;
+    static struct client c;
 
     m.session_resume.session = open_session(w, &c, RENEWALS);
     fall_behind(&c, VXC_BACKLOG_DRAIN_MS_MAX + 500);
