@@ -117,7 +117,7 @@ struct vxc_listener {
     uint64_t held_bytes;   /* unfinished frames and unread replies of all connections */
     uint64_t held_bytes_max;
     uint64_t swept_ms;
-    int percent;
+    bool reads_clients;
     int handles;        /* of our own, still open */
     bool refusing;      /* `refused` is closing */
     bool another_waits; /* a further one is to be accepted when that is done */

@@ -111,20 +111,13 @@ static void compact(struct vxc_conn *conn)
     }
 }
 
-/* What the listener admits is of its clients. */
-static int percent(const struct vxc_conn *conn)
-{
-    return conn->hooks == &conn->listener->hooks ? conn->listener->percent : 100;
-}
-
 /* Bytes asked of the socket at a time. A connection that is paused keeps the rest of what was read,
  * so all connections together read at most an eighth of what they may hold. */
 static size_t read_size(const struct vxc_conn *conn)
 {
     const struct vxc_listener *l = conn->listener;
     const uint64_t share = conn->hooks == &l->hooks ? l->held_bytes_max / 8 / l->count : UINT64_MAX;
-    const size_t size =
-        (size_t)vxc_min_u64(VXC_CONN_READ_SIZE, share) * (size_t)percent(conn) / 100;
+    const size_t size = (size_t)vxc_min_u64(VXC_CONN_READ_SIZE, share);
 
     return size < VXC_LOG_BLOCK_SIZE ? VXC_LOG_BLOCK_SIZE : size;
 }
@@ -268,7 +261,8 @@ void vxc_conn_feed(struct vxc_conn *conn, struct vxc_slice bytes)
 
 void vxc_conn_update_reading(struct vxc_conn *conn)
 {
-    bool want = !stopped(conn) && percent(conn) > 0;
+    const bool is_client = conn->hooks == &conn->listener->hooks;
+    const bool want = !stopped(conn) && (!is_client || conn->listener->reads_clients);
 
     if (conn->life == CONN_CLOSING || want == conn->reading) {
         return;

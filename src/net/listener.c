@@ -169,7 +169,7 @@ int vxc_listener_open(struct vxc_loop *loop, const struct vxc_listener_options *
     l->held_bytes_max =
         options->held_bytes_max != 0 ? options->held_bytes_max : VXC_NODE_HELD_BYTES_MAX;
     TAILQ_INIT(&l->guests);
-    l->percent = 100;
+    l->reads_clients = true;
     rv = uv_tcp_init(uv, &l->tcp);
     vxc_check(rv == 0); /* only allocates the handle; the socket comes later */
     (void)uv_timer_init(uv, &l->sweep);
@@ -252,12 +252,10 @@ void vxc_listener_flush(struct vxc_listener *l)
     }
 }
 
-void vxc_listener_admit(struct vxc_listener *l, int percent)
+void vxc_listener_admit(struct vxc_listener *l, bool reads_clients)
 {
-    bool was_reading = l->percent > 0;
-
-    l->percent = percent;
-    if (was_reading != (percent > 0)) {
+    if (l->reads_clients != reads_clients) {
+        l->reads_clients = reads_clients;
         for (struct vxc_conn *c = l->conns; c != NULL; c = c->next) {
             vxc_conn_update_reading(c);
         }

@@ -86,9 +86,9 @@ void vxc_listener_sweep(struct vxc_listener *listener);
 /* Writes what the connections have gathered in this turn: one write each. End of every turn. */
 void vxc_listener_flush(struct vxc_listener *listener);
 
-/* Sets how much is read from each client's socket per turn, in percent of the usual bytes. 0 stops
- * reading; replies still leave. Connections that were dialed or handed over are read as ever. */
-void vxc_listener_admit(struct vxc_listener *listener, int percent);
+/* Starts or stops reading from all clients; replies still leave.
+ * Connections that were dialed or handed over are read as ever. */
+void vxc_listener_admit(struct vxc_listener *listener, bool reads_clients);
 
 /* Calls `each` for every live connection. */
 void vxc_listener_each(struct vxc_listener *listener,

@@ -81,8 +81,7 @@ static uint64_t turn_started(struct vxc_node *n)
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_transfers(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
-    vxc_listener_admit(n->listener,
-                       vxc_node_takes_requests(n) && !vxc_gateway_full(n->gateway) ? 100 : 0);
+    vxc_listener_admit(n->listener, vxc_node_takes_requests(n) && !vxc_gateway_full(n->gateway));
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);

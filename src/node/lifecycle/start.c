@@ -126,7 +126,7 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
         return vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);
     }
     if (now_ms >= n->start.deadline_ms || is_stop_requested(n)) {
-        vxc_listener_admit(n->listener, 0); /* requests wait until the node is driven */
+        vxc_listener_admit(n->listener, false); /* requests wait until the node is driven */
         return start_replica(n, err);
     }
     *wait_ms = vxc_min_u64(vxc_min_u64(gateway_ms, cluster_ms), n->start.deadline_ms - now_ms + 1);

@@ -433,7 +433,7 @@ static void clients_that_are_not_admitted_do_not_stop_who_was_dialed(void **stat
     begin(&w);
     dial(&w, w.address);
     until(&w, both_are_open);
-    vxc_listener_admit(w.listener, 0);
+    vxc_listener_admit(w.listener, false);
     assert_false(vxc_conn_is_read(w.accepted.conn));
     assert_true(vxc_conn_is_read(w.dialed.conn));
     send_frame(w.accepted.conn, 10);
