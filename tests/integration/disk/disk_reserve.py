@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 import threading
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import daemon  # noqa: E402
@@ -243,6 +244,22 @@ def expiry_frees_a_full_disk():
             ttl_ms *= 2  # values expired before the disk was full
         take_all_space(node)
         await_writes(node, 1_000_000)
+
+
+@check
+def a_mass_expiry_is_removed_from_a_full_disk():
+    with single("mass-expiry") as node:
+        for _ in range(6):
+            assert not put_batch(node, 200, ttl_ms=5000)[1]
+        due = time.monotonic() + 5
+        live = len(fill(node, 1_000_000))
+        take_all_space(node)
+        node.kill()
+        until(lambda: time.monotonic() > due)
+        node.start()
+        until(lambda: vxc(node.endpoint, "map", "size", "m").stdout.strip() == str(live))
+        until(lambda: node.status()["expiry_backlog"] == 0, BULK_SECONDS)
+        await_commit(node)
 
 
 @check

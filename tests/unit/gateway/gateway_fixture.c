@@ -239,6 +239,7 @@ static void apply(struct world *w, const struct puppet_proposal *p)
     assert_int_equal(vxc_entry_begin(&f->entry), 0);
     assert_int_equal(vxc_entry_add(&f->entry, &command), 0);
     vxc_entry_finish(&f->entry, f->stamp_ms, 1);
+    vxc_entry_set_flags(&f->entry, f->flags);
     if (vxc_fsm_apply(f->fsm, f->index++, 1, vxc_buffer_slice(&f->entry), true, 0, NULL, NULL,
                       &err) != 0) {
         fail_msg("%s", err.text);

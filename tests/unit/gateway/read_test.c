@@ -2,6 +2,7 @@
 #include "gateway_fixture.h"
 
 #include "base/limits.h"
+#include "fsm/expiry.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -238,6 +239,35 @@ static void a_deposed_primary_reports_no_index_beyond_its_events(void **state)
     client_close(&c);
 }
 
+static void a_size_between_writes_waits_for_the_count_of_expired_rows(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m = message_of(VXC_KIND_MAP_SIZE);
+    struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
+    struct client c;
+    uint32_t id = open_node(w, &c);
+
+    put.a = 1000;
+    w->state.flags = VXC_ENTRY_DEFERS_EXPIRY;
+    (void)fixture_run(&w->state, &put);
+    fixture_pass_time(&w->state, 1000);
+    m.map_size.map = text("m");
+    queue_add(&c, ROWS);
+    queue(&c, &m);
+    queue_add(&c, ROWS + 1);
+    flush(&c);
+    world_commit(w);
+    expect_add(&c, &id);
+    client_expect_nothing(&c);
+    assert_false(vxc_fsm_count_expired(w->state.fsm));
+    world_settle(w);
+    world_commit(w);
+    client_expect(&c, id++, VXC_KIND_NUMBER_REPLY, &m);
+    assert_int_equal(m.number_reply.number, 0);
+    expect_add(&c, &id);
+    client_close(&c);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -246,6 +276,7 @@ int main(void)
         test(large_reads_are_spread_over_turns),
         test(a_write_waits_behind_large_reads),
         test(scans_between_two_writes_are_limited),
+        test(a_size_between_writes_waits_for_the_count_of_expired_rows),
         test(a_waiting_write_is_not_proposed_after_a_failover),
         test(a_deposed_primary_reports_no_index_beyond_its_events),
         test(replies_kept_between_two_writes_are_limited),
