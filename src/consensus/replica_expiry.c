@@ -19,6 +19,7 @@ enum {
     /* A voter that takes longer is not awaited again until it has committed that checkpoint. */
     COMMIT_MS_MAX = 5000,
     COMMANDS_PER_ROW = 8, /* any load earns this share, because it also slows the checkpoints */
+    CREDIT_MS = 500,      /* what writes have earned is kept for one to two such periods */
     RETRY_MS = 100,
 };
 
@@ -50,7 +51,7 @@ static void begin_term(struct vxc_replica *replica)
     replica->expiry.budget_rows = window_rows(replica);
 }
 
-static void update_budget(struct vxc_replica *replica)
+static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_expiry *e = &replica->expiry;
     const struct vxc_expiry_stats now = vxc_fsm_expiry_stats(replica->options.fsm);
@@ -61,13 +62,19 @@ static void update_budget(struct vxc_replica *replica)
     e->budget_rows += earned;
     e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed_total - e->seen.removed_total);
     e->earned_rows += earned;
-    e->seen = now;
     e->seen_commands += share * COMMANDS_PER_ROW;
-    /* A bulk load must not save up for its own expiry. */
-    if (earned > 0 && e->budget_rows > now.backlog_rows) {
-        e->budget_rows = vxc_min_u64(e->budget_rows, now.backlog_rows + window_rows(replica));
+    /* A steady load needs no checkpoints, but a bulk load must not save up for its own expiry. */
+    if (now_ms - e->period_ms >= CREDIT_MS) {
+        const uint64_t recent = now_ms - e->period_ms < 2 * CREDIT_MS ? e->period_rows : 0;
+
+        e->budget_rows = vxc_min_u64(e->budget_rows,
+                                     e->seen.backlog_rows + window_rows(replica) + recent + earned);
+        e->period_ms = now_ms;
+        e->period_rows = 0;
     }
-    e->earned_rows = vxc_min_u64(e->earned_rows, now.backlog_rows);
+    e->period_rows += earned;
+    e->seen = now;
+    e->earned_rows = vxc_min_u64(e->earned_rows, e->budget_rows);
 }
 
 static bool followers_have_committed(const struct vxc_replica *replica)
@@ -169,7 +176,7 @@ uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms)
     if (e->term != replica->term) {
         begin_term(replica);
     }
-    update_budget(replica);
+    update_budget(replica, now_ms);
     forget_dropped(replica, now_ms);
     if (e->checkpoint_index != 0) {
         await_checkpoint(replica, now_ms);

@@ -266,6 +266,8 @@ struct vxc_replica_expiry {
     uint64_t term;        /* in which this node was the primary; the rest is valid for that term */
     uint64_t budget_rows; /* that may be removed before the next checkpoint */
     uint64_t earned_rows; /* added to the budget by writes since the last proposal */
+    uint64_t period_rows; /* likewise, since period_ms */
+    uint64_t period_ms;
     uint64_t window_batches;
     struct vxc_expiry_stats seen; /* at the last update of the budget */
     uint64_t seen_commands;       /* likewise */

@@ -59,7 +59,7 @@ static uint64_t start(struct cluster *c, uint32_t voters)
     id = primary(c);
     assert_int_equal(vxc_replica_propose(c->worlds[id].replica, &upgrade, NULL), 0);
     put_many(&c->worlds[id], 0, ROWS, TTL_MS);
-    turns(c, TURNS_S);
+    turns(c, 2 * TURNS_S);
     for (uint64_t i = 1; i <= voters; i++) {
         c->worlds[i].suspended_ns += (uint64_t)TTL_MS * 1000000;
     }
@@ -127,6 +127,25 @@ static void a_sustained_load_pays_for_its_removal(void **state)
     drain_and_destroy(&c);
 }
 
+static void a_steady_load_in_bursts_needs_no_checkpoints(void **state)
+{
+    enum { BURST = 3000, EVERY_TURNS = 20, BURST_TTL_MS = 50 };
+    struct cluster c;
+    struct world *world = &c.worlds[start(&c, 1)];
+    uint64_t checkpoint;
+
+    (void)state;
+    turns(&c, TURNS_S);
+    checkpoint = vxc_fsm_checkpoint_index(world->fsm);
+    for (unsigned i = 0; i < 12; i++) {
+        put_many(world, 0, BURST, BURST_TTL_MS);
+        turns(&c, EVERY_TURNS);
+        assert_false(vxc_fsm_has_expired(world->fsm));
+    }
+    assert_int_equal(vxc_fsm_checkpoint_index(world->fsm), checkpoint);
+    drain_and_destroy(&c);
+}
+
 static void it_continues_while_a_commit_lacks_disk_space(void **state)
 {
     struct cluster c;
@@ -162,6 +181,7 @@ int main(void)
         cmocka_unit_test(apply_does_not_wait_for_a_slow_commit),
         cmocka_unit_test(a_slow_follower_delays_the_removal_but_cannot_stop_it),
         cmocka_unit_test(a_sustained_load_pays_for_its_removal),
+        cmocka_unit_test(a_steady_load_in_bursts_needs_no_checkpoints),
         cmocka_unit_test(it_continues_while_a_commit_lacks_disk_space),
         cmocka_unit_test(a_new_primary_serves_before_the_removal),
     };
