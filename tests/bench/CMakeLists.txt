@@ -13,6 +13,9 @@ target_link_libraries(floor_probe PRIVATE Threads::Threads)
 # Puts at a fixed rate.
 add_executable(paced_load paced_load.c)
 target_link_libraries(paced_load PRIVATE vxc_client)
+# The clients of the availability section.
+add_executable(vxc_tenant vxc_tenant.c tenant.c)
+target_link_libraries(vxc_tenant PRIVATE vxc_client)
 add_subdirectory(peers)
 # docs/reference/performance.md and its charts match published.json.
 vxc_add_test(bench.pictures TIER extended SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)

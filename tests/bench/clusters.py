@@ -5,6 +5,10 @@ Each cluster has
     fill(keys, value_size)  writes each key once
     load(op, connections, pipeline, seconds, keys, value_size)  → JSON of its load; op is "put" or "get"
     processes()             that serve
+    addresses()             for clients, in the same order
+    leader_index()          in that order
+    tenant_program()        see tenant.h
+    environment             that its clients need
     cpu_seconds()           of these processes
     has_background_work()   for programs.quiesce
     stop()
@@ -23,12 +27,33 @@ from programs import Vxcd, bench_arguments, cpu_seconds, free_ports, option_word
 NODES = 3
 
 
+class Loopback:
+    """Where the members run, which are numbered from 0. machines.py has the alternative."""
+
+    def address(self, member: int) -> str:
+        return "127.0.0.1"
+
+    def prefix(self, member: int) -> list[str]:
+        """The words before its command."""
+        return []
+
+    def directory(self, member: int, path: str) -> str:
+        """Places this path on its disk, and returns it."""
+        return path
+
+    def endpoints(self, ports: list[int]) -> list[str]:
+        return ["%s:%d" % (self.address(member), port) for member, port in enumerate(ports)]
+
+
+LOOPBACK = Loopback()
+
+
 class VxcdCluster:
     """Ours: three voters, otherwise as they come."""
 
     NAME = "ours"
 
-    def __init__(self, ctx, environment_of=lambda name: None, certificates=None, options=()):
+    def __init__(self, ctx, environment_of=lambda name: None, certificates=None, options=(), hosts=LOOPBACK):
         """environment_of: name of a node, "n1" …, → what its environment has in addition. certificates: a folder of
         `vxc cert init`; None is clear text. options: further arguments of every node."""
         self.ctx, ports = ctx, free_ports(NODES)
@@ -37,13 +62,18 @@ class VxcdCluster:
         if certificates is not None:
             self.environment["VERTX_CLUSTER_CLIENT_TLS"] = os.path.join(certificates, "client")
             tls = ["--tls", os.path.join(certificates, "node")]
-        addresses = ["127.0.0.1:%d" % port for port in ports]
+        addresses = hosts.endpoints(ports)
         initial = ",".join("%d=%s" % (i + 1, address) for i, address in enumerate(addresses))
         self.endpoints, self.nodes = ",".join(addresses), {}
         for i, port in enumerate(ports):
             arguments = ["--node-id", str(i + 1), "--port", str(port), "--initial-cluster", initial, *tls, *options]
             name = "n%d" % (i + 1)
-            self.nodes[i + 1] = Vxcd(ctx, name, options=arguments, environment=environment_of(name), wait=False)
+            if hosts is not LOOPBACK:
+                arguments += ["--host", hosts.address(i)]
+                arguments += [] if tls else ["--i-accept-plaintext-on", hosts.address(i)]
+            hosts.directory(i, os.path.join(ctx.work, name))
+            self.nodes[i + 1] = Vxcd(ctx, name, options=arguments, environment=environment_of(name), wait=False,
+                                     prefix=hosts.prefix(i))
         for node in self.nodes.values():
             node.wait_ready()
         until(self.is_settled, 60, "a primary and two followers")
@@ -61,6 +91,15 @@ class VxcdCluster:
     def primary(self):
         """Its id; None while there is none."""
         return next((id for id, m in self.members().items() if m["role"] == "primary"), None)
+
+    def addresses(self) -> list[str]:
+        return self.endpoints.split(",")
+
+    def leader_index(self) -> int:
+        return until(self.primary, 60, "a primary") - 1
+
+    def tenant_program(self) -> str:
+        return self.ctx.program("test-programs/vxc_tenant")
 
     def is_settled(self, index=None):
         """All members are there, and have applied this index, or else what the primary has committed."""
@@ -115,6 +154,9 @@ class _Peer:
 
     _processes: list[subprocess.Popen]
 
+    def leader_index(self):
+        return self.addresses().index(until(self.leader, 60, "%s to elect a leader" % self.NAME))
+
     def _load(self, *arguments):
         leader = until(self.leader, 60, "%s to elect a leader" % self.NAME)
         path = self.ctx.program("test-programs/" + self.LOAD)
@@ -149,25 +191,40 @@ class EtcdCluster(_Peer):
 
     NAME, LOAD = "etcd", "etcd_load"
 
-    def __init__(self, ctx):
+    def __init__(self, ctx, hosts=LOOPBACK, certificates=None):
+        """certificates: a directory of `vxc cert init`, for TLS with clients."""
         self.ctx, self.folder = ctx, os.path.join(ctx.work, "etcd")
+        self.hosts, self.certificates = hosts, certificates
+        self.environment = {"VERTX_CLUSTER_CLIENT_TLS": os.path.join(certificates, "client")} if certificates else {}
         os.makedirs(self.folder)
-        ports = free_ports(2 * NODES)
-        self.clients = ["127.0.0.1:%d" % port for port in ports[:NODES]]
-        peers = ["http://127.0.0.1:%d" % port for port in ports[NODES:]]
+        ports = free_ports(3 * NODES)
+        self.clients = hosts.endpoints(ports[:NODES])
+        self.tls_clients = hosts.endpoints(ports[2 * NODES:])
+        peers = ["http://" + endpoint for endpoint in hosts.endpoints(ports[NODES:2 * NODES])]
         initial = ",".join("infra%d=%s" % (i, peer) for i, peer in enumerate(peers))
         self._processes = [self._start(i, peers[i], initial) for i in range(NODES)]
         until(self.leader, 60, "etcd to elect a leader")
 
     def _start(self, i, peer, initial):
-        url = "http://" + self.clients[i]
+        url, tls = "http://" + self.clients[i], []
+        if self.certificates:
+            url += ",https://" + self.tls_clients[i]
+            node = os.path.join(self.certificates, "node")
+            tls = ["--cert-file", node + "/tls.crt", "--key-file", node + "/tls.key", "--client-cert-auth",
+                   "--trusted-ca-file", node + "/ca.crt"]
         with open(os.path.join(self.folder, "infra%d.log" % i), "w", encoding="utf-8") as log:
-            return spawn([os.path.join(self.ctx.etcd, "etcd"), "--name", "infra%d" % i,
-                          "--data-dir", os.path.join(self.folder, "infra%d" % i),
+            return spawn([*self.hosts.prefix(i), os.path.join(self.ctx.etcd, "etcd"), "--name", "infra%d" % i, *tls,
+                          "--data-dir", self.hosts.directory(i, os.path.join(self.folder, "infra%d" % i)),
                           "--initial-advertise-peer-urls", peer, "--listen-peer-urls", peer,
                           "--listen-client-urls", url, "--advertise-client-urls", url,
                           "--initial-cluster-token", "etcd-cluster-1", "--initial-cluster", initial,
                           "--initial-cluster-state", "new"], stdout=log, stderr=log)
+
+    def addresses(self) -> list[str]:
+        return self.tls_clients if self.certificates else self.clients
+
+    def tenant_program(self) -> str:
+        return os.path.join(self.ctx.etcd, "tenant")
 
     def _members(self):
         """What each says of itself; empty while one of them cannot."""
@@ -179,7 +236,7 @@ class EtcdCluster(_Peer):
     def leader(self):
         for member in self._members():
             if member["Status"]["leader"] == member["Status"]["header"]["member_id"]:
-                return member["Endpoint"]
+                return self.addresses()[self.clients.index(member["Endpoint"])]
         return None
 
     def version(self):
@@ -193,17 +250,18 @@ class ZookeeperCluster(_Peer):
     NAME, LOAD = "ZooKeeper", "zookeeper_load"
     CLASSPATH = "/etc/zookeeper/conf:/usr/share/java/zookeeper.jar"
 
-    def __init__(self, ctx):
+    def __init__(self, ctx, hosts=LOOPBACK):
         self.ctx, self.folder = ctx, os.path.join(ctx.work, "zookeeper")
+        self.hosts, self.environment = hosts, {}
         ports = free_ports(3 * NODES)
         self.clients = ports[:NODES]
-        servers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i + 1, ports[NODES + i], ports[2 * NODES + i])
+        servers = "".join("server.%d=%s:%d:%d\n" % (i + 1, hosts.address(i), ports[NODES + i], ports[2 * NODES + i])
                           for i in range(NODES))
         self._processes = [self._start(i, servers) for i in range(NODES)]
         until(self.leader, 60, "ZooKeeper to elect a leader")
 
     def _start(self, i, servers):
-        folder = os.path.join(self.folder, "server.%d" % (i + 1))
+        folder = self.hosts.directory(i, os.path.join(self.folder, "server.%d" % (i + 1)))
         data, log_folder = os.path.join(folder, "data"), os.path.join(folder, "log")
         os.makedirs(data)
         os.makedirs(log_folder)
@@ -212,18 +270,24 @@ class ZookeeperCluster(_Peer):
         config = os.path.join(folder, "zoo.cfg")
         with open(config, "w", encoding="utf-8") as file:
             file.write("tickTime=2000\ninitLimit=5\nsyncLimit=2\ndataDir=%s\ndataLogDir=%s\n"
-                       "clientPortAddress=127.0.0.1\nclientPort=%d\nadmin.enableServer=false\n%s"
-                       % (data, log_folder, self.clients[i], servers))
+                       "clientPortAddress=%s\nclientPort=%d\nadmin.enableServer=false\n%s"
+                       % (data, log_folder, self.hosts.address(i), self.clients[i], servers))
         with open(os.path.join(folder, "out"), "w", encoding="utf-8") as log:
-            return spawn(["java", "-Dzookeeper.root.logger=WARN,CONSOLE", "-Dzookeeper.log.dir=" + folder,
+            return spawn([*self.hosts.prefix(i),
+                          "java", "-Dzookeeper.root.logger=WARN,CONSOLE", "-Dzookeeper.log.dir=" + folder,
                           "-cp", self.CLASSPATH, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config],
                          stdout=log, stderr=log)
 
-    @staticmethod
-    def _told(port, pattern):
+    def addresses(self) -> list[str]:
+        return self.hosts.endpoints(self.clients)
+
+    def tenant_program(self) -> str:
+        return self.ctx.program("test-programs/zookeeper_tenant")
+
+    def _told(self, i, pattern):
         """What the command `srvr`, the one that is allowed by default, says in this place."""
         try:
-            with socket.create_connection(("127.0.0.1", port), timeout=5) as s:
+            with socket.create_connection((self.hosts.address(i), self.clients[i]), timeout=5) as s:
                 s.sendall(b"srvr")
                 found = re.search(pattern, b"".join(iter(lambda: s.recv(4096), b"")))
         except OSError:
@@ -231,11 +295,11 @@ class ZookeeperCluster(_Peer):
         return found.group(1).decode() if found else None
 
     def version(self):
-        return "%s, Debian's" % self._told(self.clients[0], rb"Zookeeper version: ([\d.]+)")
+        return "%s, Debian's" % self._told(0, rb"Zookeeper version: ([\d.]+)")
 
     def leader(self):
         """Once all are there."""
-        modes = [self._told(port, rb"Mode: (\w+)") for port in self.clients]
+        modes = [self._told(i, rb"Mode: (\w+)") for i in range(NODES)]
         if "leader" not in modes or None in modes:
             return None
-        return "127.0.0.1:%d" % self.clients[modes.index("leader")]
+        return self.addresses()[modes.index("leader")]

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+from typing import Any
 
 from programs import BenchError
 
@@ -34,6 +35,11 @@ def folder(ctx) -> str:
             _build(package, os.path.join(part, name))
         os.rename(part, built)
     return built
+
+
+def build_tenant(ctx: Any) -> None:
+    """Our client for the availability section, beside the two programs. Go rebuilds it only if it has changed."""
+    _build("./tenant", os.path.join(ctx.etcd, "tenant"))
 
 
 def _build(package: str, path: str) -> None:

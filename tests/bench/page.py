@@ -14,7 +14,7 @@ from pathlib import Path
 import pictures
 from figures import count, digits, table
 from published import Data
-from sections import capacity, cluster, scale, sites, traffic, vertx
+from sections import availability, capacity, cluster, scale, sites, traffic, vertx
 
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
@@ -23,7 +23,8 @@ TRAFFIC = {name: MANAGERS[name] for name in ("ours", "vertx-hazelcast", "vertx-i
 RESTARTED = {"ours, drainMs": "vertx-cluster, `drainMs` 500", **TRAFFIC, traffic.SERVERS: "vertx-cluster's servers"}
 PAGE = "reference/performance.md"
 SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "traffic", "growth", "scale",
-           "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable"]
+           "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable",
+           "availability"]
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -101,6 +102,7 @@ def _sources(data: Data) -> str:
 
 TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "floors": _floors,
           "scale": _scale, "tls": _tls, "impact": _impact, "sources": _sources,
+          "availability": lambda data: availability.render(data["availability"]),
           "capacity": lambda data: capacity.put_table(data["capacity"]),
           "traffic": lambda data: traffic.steady_table(data["traffic"], TRAFFIC),
           "restarts": lambda data: traffic.restart_table(data["traffic"], RESTARTED),

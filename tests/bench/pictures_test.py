@@ -16,6 +16,7 @@ import sections  # noqa: E402
 import site_lag  # noqa: E402
 from bar_chart import Bar, Group, draw  # noqa: E402
 from sections import vertx  # noqa: E402
+from tenants import Record  # noqa: E402
 
 DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs")
 SVG = "{http://www.w3.org/2000/svg}"
@@ -40,6 +41,15 @@ class BarChart(unittest.TestCase):
         self.assertEqual(draw("title", "unit", [Group("a", [])]), "")
 
 
+class Availability(unittest.TestCase):
+    def test_late_and_missing_responses_are_failures_and_end_no_pause(self) -> None:
+        text = "ready 10s\nok 0 10s\nok 1 17s\ndoubt 3 18s\ndoubt 3 19s\nok 8 19s\nok 9 1"
+        record = Record(text.replace("s", "000000000"), rate=1)
+        self.assertEqual((record.longest_pause(10, 20), record.failures(10, 20), record.doubts), (9, 8, 1))
+        self.assertEqual(record.longest_pause(10, 30), 11)
+        self.assertEqual(record.goodput(10, 20), 0.2)
+
+
 def _raw_results() -> dict[str, dict]:
     """Made-up results in the shape that each published section's measure() returns, with all peers."""
     run: dict = dict.fromkeys(["ops_per_second", "operations", "rate", "p50_us", "p99_us", "cpu_s", "seconds",
@@ -55,6 +65,8 @@ def _raw_results() -> dict[str, dict]:
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
                     "kernel": "", "filesystem": "", "valkey": ""},
+        "availability": {name + " ours": {"pause_s": 1.0, "failed": 0, "doubts": 0}
+                         for name in sections.availability.ROWS},
         "throughput": {row.name: pair for row in sections.throughput.ROWS},
         "latency": dict.fromkeys([*sections.latency.SECONDS, sections.latency.NEW_LOG], pair),
         "values": {"%d KiB" % (size >> 10): pair for size, _ in sections.values.SIZES},

@@ -14,9 +14,12 @@ def check(ctx: Any, names: list[str]) -> None:
         programs.append("test-programs/valkey_load")
     if "cluster" in names:
         programs += ["test-programs/%s_load" % peer for peer in ("etcd", "zookeeper") if peer in ctx.peers]
+    if "availability" in names:
+        programs += ["test-programs/switch", "test-programs/vxc_tenant"]
+        programs += ["test-programs/zookeeper_tenant"] if "zookeeper" in ctx.peers else []
     for name in programs:
         ctx.program(name)
-    for name in ("sites", "idle"):
+    for name in ("sites", "idle", "availability"):
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces: run it as root" % name)
     if {"vertx", "traffic", "growth", "portable"} & set(names) and shutil.which("mvn") is None:

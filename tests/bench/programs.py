@@ -180,15 +180,15 @@ def age_log(system: Any) -> None:
 class Vxcd:
     """One node. Ready when it has said so; ready_s is from the start of the process to that line."""
 
-    def __init__(self, ctx, name, cores=None, options=("--port", "0"), environment=None, wait=True):
+    def __init__(self, ctx, name, cores=None, options=("--port", "0"), environment=None, wait=True, prefix=()):
         self.ctx, self.name, self.data = ctx, name, os.path.join(ctx.work, name)
-        self.cores, self.options = cores, list(options)
+        self.cores, self.options, self.prefix = cores, list(options), prefix
         self.environment = {**os.environ, **(environment or {})}
         self.start(wait)
 
     def start(self, wait=True):
         """A node of a cluster may wait for others before it is ready: all are started first then."""
-        command = [self.ctx.program("vxcd"), "--data", self.data, *self.options]
+        command = [*self.prefix, self.ctx.program("vxcd"), "--data", self.data, *self.options]
         self.started = time.perf_counter()
         with open(self.data + ".log", "a", encoding="utf-8") as log:
             self.process = spawn(pinned(command, self.cores), stdout=subprocess.PIPE, stderr=log, text=True,

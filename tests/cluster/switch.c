@@ -7,6 +7,7 @@
  * own:
  *
  *   drop=0|1         everything is lost
+ *   mtu=BYTES        larger packets are lost, without an ICMP error
  *   loss=P           of 1000 packets so many are lost
  *   duplicate=P      come twice
  *   reorder=P        are late by up to 5 ms, while those behind pass them
@@ -52,7 +53,7 @@ enum {
 
 /* Of one direction; all zero = perfect. */
 struct rules {
-    long drop, loss, duplicate, reorder, delay, jitter, rate;
+    long drop, mtu, loss, duplicate, reorder, delay, jitter, rate;
 };
 
 struct link {
@@ -188,7 +189,7 @@ static int64_t passage(struct link *link, size_t size, int64_t now)
     const struct rules *rules = &link->rules;
     int64_t due_ns = now;
 
-    if (rules->drop != 0 || happens(rules->loss)) {
+    if (rules->drop != 0 || (rules->mtu > 0 && (long)size > rules->mtu) || happens(rules->loss)) {
         return -1;
     }
     if (rules->rate > 0) {
@@ -273,7 +274,7 @@ static bool set_rule(struct rules *rules, const char *word)
     } known[] = {
         {"drop=", &rules->drop},       {"loss=", &rules->loss},   {"duplicate=", &rules->duplicate},
         {"reorder=", &rules->reorder}, {"delay=", &rules->delay}, {"jitter=", &rules->jitter},
-        {"rate=", &rules->rate},
+        {"rate=", &rules->rate},       {"mtu=", &rules->mtu},
     };
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
