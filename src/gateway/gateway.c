@@ -427,6 +427,8 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     schema = rv == 0 ? vxc_message_schema(kind) : NULL;
     if (rv == 0 && schema->right == 0) { /* not a request */
         rv = VXC_EKIND;
+    } else if (rv == 0) {
+        vxc_reach_on_request(caller, kind);
     }
     if (caller->outbound.awaits_room && rv == 0 &&
         !vxc_message_has(kind, VXC_TRAIT_LOCAL | VXC_TRAIT_BLOCKS)) {
@@ -518,6 +520,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_identity_disconnect(caller);
+    vxc_reach_forget(caller);
     vxc_lease_closed(caller, code);
     vxc_snapshots_forget(g->options.snapshots, caller);
     vxc_caller_close(caller); /* only what the log holds must be waited for */

@@ -10,6 +10,7 @@
 #include "gateway/fairness.h"
 #include "gateway/gateway.h"
 #include "gateway/limit.h"
+#include "gateway/reach.h"
 #include "gateway/slow.h"
 
 #include <sys/queue.h>
@@ -208,6 +209,7 @@ struct vxc_caller {
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
     struct vxc_write_share share;
     struct vxc_slot slot;
+    struct vxc_reach_evidence reach;
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
     uint64_t features;                     /* agreed in its hello */
@@ -279,6 +281,7 @@ struct vxc_gateway {
     uint64_t turn_us;      /* the clock, as it was when this turn first asked for it; 0 = not yet */
     uint64_t result_index; /* of the entry whose results come */
     struct vxc_slots slots;
+    struct vxc_reach reach;
     struct vxc_slow slow;
     struct vxc_logger_pace cuts;     /* of connections … */
     struct vxc_logger_pace expired;  /* … and sessions, in the log */

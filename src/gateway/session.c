@@ -485,6 +485,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
         vxc_identity_hello(r->caller, m->hello.token);
         vxc_audit_hello(r->caller, m);
+        vxc_reach_on_hello(r->caller, &m->hello);
         enter_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
         enter_namespace(r, m->use_namespace.namespace_name);

@@ -13,6 +13,7 @@ import signal
 import struct
 import subprocess
 from pathlib import Path
+from typing import Any
 
 import old_build
 from old_build import PEER_VERSION, STATE_FORMAT
@@ -428,6 +429,16 @@ def partition_primary(t):
         t.pause(0.5, 1.5)
         t.network.heal()
         t.pause(0.2, 1)
+
+
+@scenario(2, "network", error_free=True)
+def partition_clients(t: Any) -> None:
+    """Only the other nodes reach the primary, so it must transfer its role."""
+    t.history.await_progress()
+    t.network.cut([t.cluster.primary().number], [t.network.clients])
+    # vxc-history is one process, and this command is the second one that the transfer needs.
+    t.check("a write succeeds during the partition", t.cluster.writes(HANG_TIMEOUT))
+    t.history.await_progress()
 
 
 @scenario(8, "network")
