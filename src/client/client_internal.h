@@ -248,7 +248,7 @@ void vxc_kept_close(struct vxc_client *client); /* all */
 
 /* ---- path_check.c; the lock is held ---- */
 
-/* Starts and ends the test. True: the primary is unreachable, and the connection must be dropped. */
+/* Starts and ends the test. True: the primary is unreachable; drop the connection. */
 bool vxc_path_check_turn(struct vxc_client *client);
 uint64_t vxc_path_check_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
 void vxc_path_check_stop(struct vxc_client *client);

@@ -85,8 +85,8 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
 /* True if the connection has carried only hellos, all answered by a node that is not the primary.
  * The driver may then keep it, and later pass it to vxc_core_on_connected() like a new one. */
 bool vxc_core_may_keep(const struct vxc_core *core);
-/* Renewals refer to positions in the stream, so the count must continue on a kept connection. Set it
- * directly after vxc_core_on_connected(). */
+/* Renewals refer to positions in the stream, so the count must continue on a kept connection. Set
+ * it directly after vxc_core_on_connected(). */
 uint64_t vxc_core_sent_bytes(const struct vxc_core *core);
 void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes);
 /* False if dropping the connection now would leave the outcome of a write unknown. */

@@ -106,8 +106,8 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
     core->out_offset = core->sent_bytes = sent_bytes;
 }
 
-/* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the token
- * too, unless the client is about to follow a redirect that it has no reason to doubt. */
+/* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the
+ * token too, unless the client is about to follow a redirect that it has no reason to doubt. */
 static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     const bool is_follower = must_look_further(core);

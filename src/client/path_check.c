@@ -1,7 +1,7 @@
 /* Distinguishes an unreachable primary from a slow one.
  *
  * When a pong is overdue, the client opens a TCP connection to the same address and sends nothing
- * on it. The kernel of a slow primary accepts it, and the client keeps waiting. Otherwise the client
+ * on it. The kernel of a slow primary accepts it, and the client keeps waiting. Otherwise it
  * leaves early, and reports the primary to the other members. The test needs no TLS handshake, so
  * it adds little to an overload.
  *

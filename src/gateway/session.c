@@ -17,9 +17,9 @@ bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
     return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
 }
 
-/* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello that
- * is answered as the primary. A client resumes only after that reply, so it had not abandoned the
- * connection by then. A later hello proves nothing: it may have been delayed with the resume. */
+/* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
+ * that is answered as the primary. A client resumes only after that reply, so it had not abandoned
+ * the connection by then. A later hello may have been delayed together with the resume. */
 static void date_connection(struct vxc_caller *caller)
 {
     if ((!caller->is_dated || VXC_PLANTED(lease_dated_by_any_hello)) &&
