@@ -15,7 +15,7 @@ uint64_t vxc_read_index_want(struct vxc_read_index *reads)
 
 bool vxc_read_index_is_busy(const struct vxc_read_index *reads)
 {
-    return reads->wanted || reads->count > 0;
+    return reads->wanted || reads->count > 0 || reads->withheld != 0;
 }
 
 bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
@@ -126,6 +126,7 @@ uint64_t vxc_read_index_abort(struct vxc_read_index *reads)
     reads->next++; /* who waited for a round to begin is not taken for one who comes later */
     reads->wanted = false;
     reads->count = 0;
+    reads->withheld = 0;
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
         reads->answers[i].id = 0;
         reads->answers[i].round = 0;

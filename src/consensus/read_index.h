@@ -32,6 +32,7 @@ struct vxc_read_index {
         uint64_t id, round; /* the highest that it answered */
     } answers[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t asked_ms; /* when the newest round was sent */
+    uint64_t withheld; /* a confirmed round whose reads wait for overdue expiries; 0 = none */
 };
 
 void vxc_read_index_init(struct vxc_read_index *reads);

@@ -166,6 +166,9 @@ void vxc_replica_on_store(struct vxc_replica *replica);
  * reads of one turn share a round.
  * VXC_ENOTPRIMARY; VXC_EBUSY: a new primary is not ready yet. */
 int vxc_replica_read(struct vxc_replica *replica, uint64_t *round);
+/* A round that a quorum has confirmed, but that on_reads has not reported because expiries are
+ * overdue; 0 = none. It suffices for renewing a lease. */
+uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);
 
 /* ---- peers: all other members of the newest configuration ---- */
 

@@ -197,6 +197,11 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
     return 0;
 }
 
+uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica)
+{
+    return replica->reads.withheld;
+}
+
 /* Probes overtake entries, and a nearby quorum can complete rounds faster than the link to a
  * distant voter carries them. So a voter has a window of unanswered probes, except for a retry. */
 static void probe_voters(struct vxc_replica *replica, const struct vxc_configuration *newest,
@@ -232,16 +237,17 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     vxc_engine_configuration(replica->engine, &newest);
     round = vxc_read_index_begin(&replica->reads, vxc_replica_now_ms(replica), retry_ms);
     probe_voters(replica, &newest, round != 0 && round == last_round);
-    if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
-        return retry_ms;
-    }
     if (VXC_PLANTED(rounds_wait_for_apply) &&
         replica->applied_index < vxc_engine_commit_index(replica->engine)) {
         return retry_ms;
     }
     round = vxc_read_index_collect(&replica->reads, replica->options.node_id, &replica->committed,
                                    &newest);
-    if (round != 0) {
+    round = round != 0 ? round : replica->reads.withheld;
+    if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
+        replica->reads.withheld = round;
+    } else if (round != 0) {
+        replica->reads.withheld = 0;
         vxc_replica_confirm_lags(replica, round);
         replica->options.on_reads(replica->options.data, round, 0);
     }

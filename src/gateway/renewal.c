@@ -172,8 +172,16 @@ void vxc_renewals_on_round(struct vxc_gateway *g)
 {
     const uint64_t round = g->renewals.round;
 
-    if (round != 0 && (round <= g->rounds.confirmed || round <= g->rounds.refused)) {
-        finish_round(g, round <= g->rounds.confirmed);
+    if (round == 0) {
+        return;
+    }
+    const uint64_t withheld =
+        vxc_gateway_has_replica(g) ? vxc_replica_withheld_round(g->options.replica) : 0;
+
+    if (round <= g->rounds.confirmed || (withheld != 0 && round <= g->rounds.base + withheld)) {
+        finish_round(g, true);
+    } else if (round <= g->rounds.refused) {
+        finish_round(g, false);
     }
 }
 

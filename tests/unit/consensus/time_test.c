@@ -549,6 +549,7 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
     for (uint32_t voters = 1; voters <= 3; voters += 2) {
         struct world *world;
         uint64_t round;
+        bool was_withheld = false;
 
         start(&r, voters);
         put_many(&r);
@@ -558,7 +559,9 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
         for (int i = 0; world->reads_round < round; i++) {
             assert_in_range(i, 0, TURNS_MAX);
             cluster_turn(&r.c);
+            was_withheld |= vxc_replica_withheld_round(world->replica) >= round;
         }
+        assert_true(was_withheld);
         assert_int_equal(world->reads_code, 0);
         has_expired(&r);
     }

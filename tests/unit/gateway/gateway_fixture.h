@@ -23,6 +23,7 @@ struct vxc_replica {
     uint64_t queue_limit; /* bytes for each priority; 0 = none */
     uint64_t term, primary_id, successor;
     uint64_t round; /* 0 = alone: reads need none */
+    uint64_t withheld_round;
     uint64_t lag_ms;
     int read_code, propose_code;
     struct puppet_proposal {

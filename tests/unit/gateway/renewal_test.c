@@ -211,6 +211,19 @@ static void a_renewal_states_only_what_preceded_its_round(void **state)
     client_close(&c);
 }
 
+static void a_renewal_does_not_wait_for_overdue_expiries(void **state)
+{
+    struct world *w = *state;
+    static struct client c;
+
+    (void)open_session(w, &c, RENEWALS);
+    w->replica.round = w->replica.withheld_round = 1;
+    send_ping(&c);
+    pass(w, VXC_RENEWAL_MS_MAX);
+    (void)expect_renewals(&c);
+    client_close(&c);
+}
+
 /* ---- contact ---- */
 
 static void a_pause_counts_as_contact_for_a_limited_time(void **state)
@@ -334,6 +347,7 @@ int main(void)
         TEST(a_renewal_overtakes_events),
         TEST(a_renewal_overtakes_a_write_that_waits_for_the_disk),
         TEST(a_renewal_states_only_what_preceded_its_round),
+        TEST(a_renewal_does_not_wait_for_overdue_expiries),
         TEST(a_pause_counts_as_contact_for_a_limited_time),
         TEST(a_paused_client_expires_if_its_machine_is_unreachable),
         TEST(part_of_a_frame_counts_as_contact),
