@@ -30,7 +30,7 @@ class Trial:
             raise BenchError("%s serves no write before the fault" % cluster.NAME)
 
     def start(self, load: Load, place: int = CLIENTS) -> Tenant:
-        return Tenant([*self.network.inside(place), self._cluster.tenant_program(), self._endpoints], load,
+        return Tenant([*self.machines.client_prefix(place), self._cluster.tenant_program(), self._endpoints], load,
                       self._cluster.environment, Path(self.ctx.work, "%s-%s.out" % (load.name, load.mode)))
 
     def observe(self, *others: Tenant, repeat: Callable[[], None] = lambda: None) -> Result:
