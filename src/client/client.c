@@ -168,7 +168,7 @@ static int create(const struct vxc_client_options *options, const struct vxc_cli
     if (client == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
-    client->fd = client->path_check.fd = -1;
+    client->fd = -1;
     client->is_scout = parent != NULL;
     client->clock = vxc_clock_system();
     client->timeout_ms = options->timeout_ms;

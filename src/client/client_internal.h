@@ -82,9 +82,12 @@ struct vxc_kept {
 
 /* The test of the network path to a silent primary (path_check.c). */
 struct vxc_path_check {
-    int fd;             /* owned; -1 = no test is running */
-    uint64_t silent_ms; /* the start of the silence that was tested last */
-    uint64_t due_ms;    /* the end of the test, or else the earliest start of the next one */
+    enum { VXC_PATH_IDLE, VXC_PATH_RESOLVING, VXC_PATH_CONNECTING } state;
+    struct vxc_endpoint witness;
+    struct vxc_lookup lookup;   /* RESOLVING: of the witness */
+    int primary_fd, witness_fd; /* CONNECTING: owned; -1 = it failed at once */
+    uint64_t silent_ms;         /* the start of the silence that was tested last */
+    uint64_t due_ms;            /* of the next step, or the earliest start of the next test */
 };
 
 struct vxc_client {

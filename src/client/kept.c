@@ -47,6 +47,9 @@ bool vxc_kept_add(struct vxc_client *client, int why)
         .sent_bytes = in_handshake ? 0 : vxc_core_sent_bytes(client->core),
         .credentials_stamp = client->credentials_stamp,
     };
+    if (in_handshake) {
+        vxc_router_queued(&client->router);
+    }
     client->fd = -1;
     client->tls.stream = NULL;
     return true;

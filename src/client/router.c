@@ -275,6 +275,22 @@ void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
     }
 }
 
+/* Later places are preferred, because a configured one may be another name of the primary. */
+const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
+{
+    const struct vxc_router_place *best = NULL;
+
+    for (size_t i = 0; i < router->count; i++) {
+        const struct vxc_router_place *place = &router->places[i];
+
+        if (i != router->at && !vxc_endpoints_equal(&place->endpoint, &router->primary.endpoint) &&
+            (best == NULL || place->failures <= best->failures)) {
+            best = place;
+        }
+    }
+    return best != NULL ? &best->endpoint : NULL;
+}
+
 /* A client that depends on a proxy could not reach the address of another primary either. */
 uint64_t vxc_router_unreachable_term(const struct vxc_router *router)
 {
@@ -394,7 +410,12 @@ void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
 
 void vxc_router_begin(struct vxc_router *router)
 {
-    router->places[router->at].bars = false;
+    router->places[router->at].bars = router->places[router->at].is_queued = false;
+}
+
+void vxc_router_queued(struct vxc_router *router)
+{
+    router->places[router->at].is_queued = true;
 }
 
 bool vxc_router_barred(struct vxc_router *router)
@@ -432,6 +453,9 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
     place->turn++;
     place->due_ms = now_ms + chance(router, delay_ms / 2, delay_ms);
     choose(router, now_ms);
+    if (place->is_queued && vxc_endpoints_equal(&place->endpoint, &router->redirect.primary)) {
+        vxc_router_go(router, &router->redirect.follower);
+    }
 }
 
 static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
@@ -502,8 +526,10 @@ void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *
         const size_t at = find_or_add(router, &named);
         if (at == router->count) {
             vxc_redirect_failed(&router->redirect, &named, "it is not a configured endpoint");
-        } else if (at != router->at && router->places[at].due_ms <= now_ms) {
+        } else if (at != router->at &&
+                   (router->places[at].due_ms <= now_ms || router->places[at].is_queued)) {
             router->at = at;
+            router->places[at].due_ms = vxc_min_u64(router->places[at].due_ms, now_ms);
             return;
         }
     }

@@ -41,6 +41,7 @@ struct vxc_router_place {
     unsigned turn; /* which of its addresses comes first: another one after each that did not do */
     uint64_t due_ms; /* not to be tried before */
     bool bars;       /* it did not take this client at the last attempt */
+    bool is_queued;  /* the TLS handshake of the last attempt still waits there */
     bool remote;     /* in another site than the node that sent the member list */
 };
 
@@ -106,6 +107,8 @@ bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, u
 void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term);
 /* Whether the current place accepts connections. Call it before vxc_router_ended(). */
 void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable);
+/* Another member, with which to compare the path to the primary; NULL: there is none. */
+const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router);
 /* The term to report in a hello; 0: none. */
 uint64_t vxc_router_unreachable_term(const struct vxc_router *router);
 
@@ -138,6 +141,9 @@ void vxc_router_begin(struct vxc_router *router);
 /* The node there takes no client like this one, which only its user can mend. True: nor does any
  * other place. One of the functions below is called too. */
 bool vxc_router_barred(struct vxc_router *router);
+/* The attempt has timed out, but its handshake is kept. If it is at the primary, the client only
+ * confirms that with the node that named it, and returns. Call it before vxc_router_ended(). */
+void vxc_router_queued(struct vxc_router *router);
 /* The node at this place is the primary and serves. */
 void vxc_router_found(struct vxc_router *router);
 /* The place could not be reached, the connection broke, or (silent) no answer came in time. */

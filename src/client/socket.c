@@ -311,10 +311,21 @@ static void begin_connect(struct vxc_client *client)
                              vxc_router_connect_ms(&client->router, client->addresses_left == 0);
 }
 
+/* The node has yet to finish its side of a TLS handshake. A slow one is worth a longer wait. */
+static uint64_t hello_ms(const struct vxc_client *client)
+{
+    const uint64_t ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
+    const uint64_t took_ms =
+        client->kept_bytes == 0 ? vxc_client_now_ms(client) - client->opened_ms : 0;
+
+    return client->tls.stream == NULL ? ms
+                                      : vxc_max_u64(ms, vxc_min_u64(shake_ms(client) + 2 * took_ms,
+                                                                    VXC_TLS_PATIENCE_MS_MAX));
+}
+
 /* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
 static bool arrive(struct vxc_client *client)
 {
-    const uint64_t hello_ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
     const int rv = vxc_identity_check_transport(client);
 
     if (rv != 0) {
@@ -325,9 +336,7 @@ static bool arrive(struct vxc_client *client)
     client->reached = true;
     client->looked_ms = vxc_client_now_ms(client);
     client->addresses_left = 0;
-    /* The node has yet to finish its side of a TLS handshake. */
-    vxc_core_set_hello_ms(client->core,
-                          vxc_max_u64(hello_ms, client->tls.stream != NULL ? shake_ms(client) : 0));
+    vxc_core_set_hello_ms(client->core, hello_ms(client));
     vxc_core_on_connected(client->core, vxc_client_now_ms(client));
     vxc_core_set_sent_bytes(client->core, client->kept_bytes);
     return true;

@@ -30,7 +30,7 @@ struct member {
     bool is_silent;               /* it accepts connections, but does not read them */
     bool lacks_cluster_id;
     struct link links[LINKS_MAX];
-    unsigned connections, handshakes;
+    unsigned connections, handshakes, hellos;
     uint64_t reported_term; /* in the last hello */
 };
 
@@ -94,6 +94,7 @@ static inline void member_answer(struct world *w, struct member *member, struct 
 
     assert_int_equal(vxc_message_decode(frame->kind, frame->payload, &m), 0);
     if (m.kind == VXC_KIND_HELLO) {
+        member->hellos++;
         member->reported_term = m.hello.unreachable_term;
         m = member_hello(w, member);
     } else if (m.kind == VXC_KIND_SESSION_OPEN || m.kind == VXC_KIND_SESSION_RESUME) {

@@ -95,7 +95,8 @@ static void a_queued_handshake_keeps_its_place(void **state)
         assert_int_equal(w->members[2].reported_term, 0);
     }
     w->members[1].is_silent = false;
-    expect_served_by(w, 2, 1300);
+    expect_served_by(w, 2, 200);
+    assert_true(w->members[2].hellos < 25); /* it is not polled meanwhile */
     assert_int_equal(w->members[1].connections, 1);
 }
 
@@ -160,7 +161,19 @@ static void a_slow_primary_is_kept_and_costs_no_handshake(void **state)
     expect_served_by(w, 1, 1000);
     assert_int_equal(w->members[0].connections, 2);
     assert_int_equal(w->members[0].handshakes, 1);
-    assert_int_equal(w->members[1].connections, 0);
+    assert_int_equal(w->members[1].handshakes + w->members[2].handshakes, 0);
+}
+
+static void an_outage_of_the_whole_network_gets_the_full_timeout(void **state)
+{
+    struct world *w = *state;
+
+    open_session(w);
+    for (size_t i = 0; i < MEMBERS; i++) {
+        member_cut_off(&w->members[i]);
+    }
+    await_ping(w);
+    expect_served_by(w, 1, VXC_CLIENT_SILENCE_MS - 100);
 }
 
 /* ---- the cluster id ---- */
@@ -195,6 +208,7 @@ int main(void)
         TEST(a_load_balancer_gets_new_connections_and_no_report),
         TEST(an_unreachable_primary_is_left_early_and_reported),
         TEST(a_slow_primary_is_kept_and_costs_no_handshake),
+        TEST(an_outage_of_the_whole_network_gets_the_full_timeout),
         TEST(an_early_client_learns_the_cluster_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,6 +29,10 @@ public final class Reachability {
         return direct && unreachable ? term : 0;
     }
 
+    boolean isPrimary(Endpoint endpoint) {
+        return endpoint.equals(primary);
+    }
+
     void clusterChanged() {
         direct = false;
         term = 0;

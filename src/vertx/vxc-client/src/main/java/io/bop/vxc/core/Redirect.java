@@ -33,6 +33,11 @@ final class Redirect {
         }
     }
 
+    /** Returns the node that has named this endpoint as the primary, or null. */
+    Endpoint followerOf(Endpoint endpoint) {
+        return endpoint.equals(primary) ? follower : null;
+    }
+
     void clear() {
         follower = null;
         primary = null;

@@ -42,6 +42,7 @@ public final class Router implements ClusterCheck {
         int failures; // in a row
         int turn; // which of its addresses comes first: another one after each that did not do
         long dueMs; // not to be tried before
+        boolean queued; // the TLS handshake of the last attempt still waits there
         boolean attempted; // in the round that the first denial began
 
         Place(Endpoint endpoint) {
@@ -194,6 +195,16 @@ public final class Router implements ClusterCheck {
         return named != null && named != at && places.indexOf(named) < givenCount;
     }
 
+    /**
+     * Returns another member, with which to compare the path to the primary, or {@code null}. Later endpoints are
+     * preferred, because a configured one may be another name of the primary.
+     */
+    public Endpoint witness() {
+        return places.stream().filter(place -> place != at && !reachability.isPrimary(place.endpoint))
+                .reduce((best, place) -> place.failures <= best.failures ? place : best)
+                .map(place -> place.endpoint).orElse(null);
+    }
+
     public Reachability reachability() {
         return reachability;
     }
@@ -323,6 +334,14 @@ public final class Router implements ClusterCheck {
         redirect.clear();
     }
 
+    /**
+     * Records whether the attempt's TLS handshake has timed out and is kept. If it is at the primary, the client only
+     * confirms that with the node that named it, and returns.
+     */
+    public void setQueued(boolean queued) {
+        at.queued = queued;
+    }
+
     /** Discards earlier denials because the credentials have changed. Every endpoint may be tried immediately. */
     public void credentialsRenewed() {
         denied = false;
@@ -387,7 +406,9 @@ public final class Router implements ClusterCheck {
         at.failures++;
         at.turn = nextTurn();
         at.dueMs = nowMs + chance(delayMs / 2, delayMs);
+        Endpoint follower = at.queued ? redirect.followerOf(at.endpoint) : null;
         choose(nowMs);
+        moveTo(follower);
     }
 
     /** It will serve soon, and is asked again. */
@@ -417,8 +438,9 @@ public final class Router implements ClusterCheck {
         if (named != null && place == null) {
             redirect.failed(named, "it is not a configured endpoint");
         }
-        if (place != null && place != at && place.dueMs <= nowMs) {
+        if (place != null && place != at && (place.dueMs <= nowMs || place.queued)) {
             at = place;
+            at.dueMs = Math.min(at.dueMs, nowMs);
         } else {
             choose(nowMs);
         }

@@ -61,7 +61,7 @@ public final class Connection {
         this.resolver = resolver;
         this.executor = executor;
         kept = new KeptLinks(transport);
-        pathCheck = new PathCheck(core, router, transport);
+        pathCheck = new PathCheck(core, router, transport, resolver);
         probes = new Probes(core, router, kept, resolver, executor);
         parked = new ParkedLinks(core);
         core.setClusterCheck(router);
@@ -258,7 +258,7 @@ public final class Connection {
         entry = target.entry;
         link = target.release(nowMs);
         try {
-            established(true);
+            established(true, nowMs);
             core.adopt(probe, nowMs);
             core.setSentBytes(entry.sentBytes);
         } catch (VxcException e) {
@@ -317,6 +317,7 @@ public final class Connection {
     // ---- beginning ----
 
     private void beginAttempt(long nowMs) {
+        router.setQueued(false);
         if (router.spansSites()) {
             probeFromMs = Math.min(probeFromMs, nowMs + Limits.PROBE_AFTER_MS);
         }
@@ -392,7 +393,7 @@ public final class Connection {
     private void finishConnect(long nowMs) {
         try {
             if (entry.finishConnect()) {
-                established(addresses.length == 1);
+                established(addresses.length == 1, nowMs);
                 sayHello(nowMs);
             } else if (!greeting && link.isGreeting()) {
                 greeting = true;
@@ -407,7 +408,7 @@ public final class Connection {
         }
     }
 
-    private void established(boolean onlyAddress) throws IOException {
+    private void established(boolean onlyAddress, long nowMs) throws IOException {
         connecting = false;
         reached = true;
         core.accepted();
@@ -415,9 +416,11 @@ public final class Connection {
         lookups.clear(); // too old by the time they are of use again
         localAddress = link.localAddress();
         router.reachability().attempted(router.place(), true);
-        // The node has yet to finish its side of a TLS handshake.
-        long handshakeMs = entry.encrypted ? Math.max(router.greetMs(onlyAddress), Limits.GREET_QUEUE_MS) : 0;
-        core.setHelloMs(Math.max(router.helloMs(onlyAddress), handshakeMs));
+        // The node has yet to finish its side of a TLS handshake. A slow one is worth a longer wait.
+        long tookMs = entry.sentBytes == 0 ? nowMs - entry.openedMs : 0;
+        long tlsMs = Math.max(router.greetMs(onlyAddress), Limits.GREET_QUEUE_MS) + 2 * tookMs;
+        tlsMs = entry.encrypted ? Math.min(tlsMs, Limits.GREET_MS_MAX) : 0;
+        core.setHelloMs(Math.max(router.helloMs(onlyAddress), tlsMs));
     }
 
     private void sayHello(long nowMs) {
@@ -448,6 +451,7 @@ public final class Connection {
         router.reachability().attempted(router.place(), link != null && entry.isAccepted());
         if (why == VxcError.ETIMEOUT && greeting) {
             keepLink("", nowMs);
+            router.setQueued(link == null);
         }
         if (left == 0) {
             drop(why, text, nowMs);

@@ -91,7 +91,7 @@ class SearchTest {
             assertTrue(third.reportedTerm < world.term);
         }
         second.queuesHandshakes = false;
-        expectServedBy(second, 1300);
+        expectServedBy(second, 100);
         assertEquals(1, second.connections);
     }
 
@@ -164,6 +164,13 @@ class SearchTest {
         long tookMs = world.until(() -> !client.core.isReady(), 3000);
         first.blackholed = false;
         return tookMs;
+    }
+
+    @Test
+    void anOutageOfTheWholeNetworkGetsTheFullTimeout() {
+        openSession(false);
+        nodes.forEach(node -> node.blackholed = true);
+        assertEquals(Limits.SILENCE_MS, timeToLeave());
     }
 
     @Test
