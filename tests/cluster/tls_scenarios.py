@@ -156,8 +156,10 @@ def terms(t):
 
 
 # Many keys: all clients wait during the failover, and checking is exponential in the concurrent operations per key.
+# Long pauses: on a busy machine, 1,000 active threads would starve the nodes and the switch.
 @scenario(8, "tls", prepare=with_tls, error_free=True,
-          options=["--clients", "1000", "--idle", "1000", "--rate", "0", "--keys", "250", "--mix", "map=1,counter=1"])
+          options=["--clients", "1000", "--idle", "1000", "--idle-ms", "8000", "--rate", "0", "--keys", "250",
+                   "--mix", "map=1,counter=1"])
 def thousand_clients(t):
     """1,000 clients with TLS lose their primary at once, and are back at the next one."""
     eventually(lambda: len({line["c"] for line in t.history.lines()}) >= 1000, "all clients are connected")

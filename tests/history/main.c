@@ -21,6 +21,7 @@ enum { CLIENTS_MAX = 1024, EXIT_USAGE = 2 };
 
 static struct keys keys;
 static struct settings settings = {
+    .idle_ms = 1000,
     .clients = 8,
     .seconds = 10,
     .session_ms = 5000,
@@ -47,7 +48,8 @@ static void usage(FILE *to)
         "  --timeout-ms N     deadline of an operation (2000)\n"
         "  --impatient N      so many of the clients wait a tenth of that and then go to another\n"
         "                     server (0)\n"
-        "  --idle N           so many others wait for up to a second before each operation (0)\n"
+        "  --idle N           so many others pause randomly before each operation (0)\n"
+        "  --idle-ms MS       the longest such pause (1000)\n"
         "  --final-seconds N  how long the reads at the end may take (30)\n"
         "SIGINT and SIGTERM end the work early; the reads at the end are done all the same.\n",
         to);
@@ -117,6 +119,7 @@ static const char *read_options(int argc, char **argv)
         {"out", required_argument, NULL, 'o'},
         {"impatient", required_argument, NULL, 'i'},
         {"idle", required_argument, NULL, 'd'},
+        {"idle-ms", required_argument, NULL, 'D'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -160,6 +163,9 @@ static const char *read_options(int argc, char **argv)
             break;
         case 'i':
             settings.impatient = (uint32_t)number_of("--impatient", optarg, 0, CLIENTS_MAX);
+            break;
+        case 'D':
+            settings.idle_ms = (uint32_t)number_of("--idle-ms", optarg, 1, 60000);
             break;
         case 'd':
             settings.idle = (uint32_t)number_of("--idle", optarg, 0, CLIENTS_MAX);
@@ -207,7 +213,7 @@ static void *work(void *data)
         if (worker->idle) {
             /* On a busy machine, hundreds of them would starve the thread that creates the rest. */
             do {
-                worker_pause(worker, (int64_t)worker_random(worker, 1000));
+                worker_pause(worker, (int64_t)worker_random(worker, settings.idle_ms));
             } while (!atomic_load(&has_all_clients));
         }
         operation_run(worker);

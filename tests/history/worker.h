@@ -27,7 +27,8 @@ struct settings {
     double rate; /* operations per second of all clients; 0 = as many as they can */
     uint64_t seed;
     uint32_t session_ms;      /* lease */
-    uint32_t idle;            /* so many wait for up to a second before each operation */
+    uint32_t idle;            /* so many pause before each operation, … */
+    uint32_t idle_ms;         /* … for at most this long */
     uint32_t impatient;       /* so many of the clients wait a tenth of that, then go elsewhere */
     uint32_t timeout_ms;      /* of one operation */
     uint32_t final_seconds;   /* for the reads at the end */
