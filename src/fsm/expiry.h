@@ -22,6 +22,8 @@ enum {
     /* Bytes of memory beyond which the backlog is counted only on demand. That is 500,000 distinct
      * deadlines or 30,000 maps. */
     VXC_EXPIRY_COUNT_BYTES_MAX = 8 * VXC_MIB,
+    /* Expired entries that a waiting scan passes per turn: a sixteenth of the work for reads. */
+    VXC_EXPIRY_SKIP_ROWS = 1000,
 };
 
 struct vxc_expiry_stats {
@@ -39,6 +41,12 @@ bool vxc_fsm_count_expired(struct vxc_fsm *fsm);
 /* Whether a query of this operation would have to complete the count. If so, the calls of
  * vxc_fsm_count_expired() will complete it. */
 bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, uint16_t op);
+
+/* Whether the backlog is large enough for a MAP_SCAN to need the next function. */
+bool vxc_fsm_scans_may_wait(const struct vxc_fsm *fsm);
+/* Passes some of the expired entries before the first row of its page. True if more may follow,
+ * which the query would otherwise have to pass all at once. */
+bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query);
 
 /* Selects up to `rows` of the backlog, in equal shares for the namespaces and for the maps of each,
  * and passes them to `propose` as EXPIRE commands, which are borrowed during the call. A further

@@ -88,6 +88,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_sessions_free(fsm);
     vxc_limits_free(fsm);
     vxc_expired_free(fsm);
+    vxc_free(fsm->skips);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);

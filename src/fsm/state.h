@@ -144,6 +144,7 @@ struct vxc_fsm {
     struct vxc_users *users;
     struct vxc_limits *limits;
     struct vxc_expired *expired;
+    struct vxc_skips *skips;     /* NULL unless a scan has met a backlog of expired entries */
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
 
     /* Counts kept by the modules. The meta row keeps (so that a restart need not count rows):
@@ -484,6 +485,9 @@ void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result);
 /* Appends the cursor of a page whose last row key ends in `tail`. */
 void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 
+/* The row key after which a page starts; without a cursor, the prefix. False if it is invalid. */
+bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
+                    struct vxc_row_key *from);
 /* Opens a scan of the rows that begin with `prefix`, after the cursor when one is given. NULL when
  * the cursor is not one of ours; *result says so. */
 struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,

@@ -264,7 +264,7 @@ static bool look_early(struct vxc_pending *r)
             if (r->caller->is_outdated) {
                 return false;
             }
-            if (!vxc_read_may_look(r->caller, r->kind)) {
+            if (!vxc_read_may_look(r->caller, r->kind, vxc_slice(r->payload, r->payload_size))) {
                 await(r->caller);
                 return false;
             }
@@ -371,7 +371,9 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
         await(caller);
         return true;
     }
-    if (is_settled && (!looks_at_state(r) || vxc_read_may_look(caller, r->kind))) {
+    if (is_settled &&
+        (!looks_at_state(r) ||
+         vxc_read_may_look(caller, r->kind, vxc_slice(r->payload, r->payload_size)))) {
         return false;
     }
     await(caller);

@@ -515,7 +515,7 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
 
 /* False while a paused entry or this turn's work limit holds back a read of this kind, or a resume.
  * The caller must then wait in rounds.callers. */
-bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind);
+bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* True when the request is a read. It has then been answered, or waits in the FIFO. */
 bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message);

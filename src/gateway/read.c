@@ -26,13 +26,42 @@ static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t 
     return !is_answered_anywhere(kind, flags);
 }
 
-static bool awaits_count(const struct vxc_gateway *g, uint16_t kind)
+/* Whether a backlog of expired entries may make such a read too long for one turn. */
+static bool meets_backlog(const struct vxc_gateway *g, uint16_t kind)
 {
     return vxc_gateway_has_replica(g) &&
-           vxc_fsm_query_awaits_count(g->options.fsm, vxc_message_op(kind));
+           (kind == VXC_KIND_MAP_SCAN
+                ? vxc_fsm_scans_may_wait(g->options.fsm)
+                : vxc_fsm_query_awaits_count(g->options.fsm, vxc_message_op(kind)));
 }
 
-bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
+static bool scan_must_wait(struct vxc_caller *caller, struct vxc_slice payload)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_command query;
+    struct vxc_message m;
+    const char *ignored;
+
+    if (vxc_message_decode(VXC_KIND_MAP_SCAN, payload, &m) != 0 ||
+        vxc_route(&m, &g->scratch, &query, &ignored) != 0) {
+        return false;
+    }
+    (void)vxc_caller_namespace(caller); /* as in answer() */
+    query.namespace_id = caller->namespace_id;
+    const uint64_t before = vxc_fsm_work(g->options.fsm);
+    const bool waits = vxc_fsm_scan_must_wait(g->options.fsm, &query);
+
+    g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
+    return waits;
+}
+
+static bool awaits_backlog(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+{
+    return meets_backlog(caller->gateway, kind) &&
+           (kind != VXC_KIND_MAP_SCAN || scan_must_wait(caller, payload));
+}
+
+bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
@@ -44,7 +73,8 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
         return false;
     }
     /* A read with a write behind it cannot yield: it shows the state before that write. */
-    if ((g->rounds.work < g->options.read_work && !awaits_count(g, kind)) || caller->proposed > 0) {
+    if ((g->rounds.work < g->options.read_work && !awaits_backlog(caller, kind, payload)) ||
+        caller->proposed > 0) {
         return true;
     }
     g->rounds.yielded = true;
@@ -181,7 +211,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
     }
-    if (caller->head == NULL && round == 0 && vxc_read_may_look(caller, m->kind)) {
+    if (caller->head == NULL && round == 0 && vxc_read_may_look(caller, m->kind, frame->payload)) {
         read_now(caller, frame->request_id, m);
         return true;
     }
@@ -192,7 +222,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     r->flags = flags;
     r->round = round;
     caller->scans += caller->proposed > 0 && vxc_op_does(vxc_message_op(m->kind), VXC_EFFECT_SCAN);
-    if (caller->proposed > 0 && awaits_count(g, m->kind)) { /* the next write waits for it */
+    if (caller->proposed > 0 && meets_backlog(g, m->kind)) { /* the next write waits for it */
         caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
     }
     if (rv != 0) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "fsm/objects/skip.h"
 
 enum { HEAD_SIZE_FIXED = 1 + 8 + 8 + 4 };
 
@@ -60,7 +61,7 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
                   element->value);
 }
 
-static bool is_expired(const struct vxc_fsm *fsm, const struct vxc_element *element)
+bool vxc_element_is_expired(const struct vxc_fsm *fsm, const struct vxc_element *element)
 {
     return element->expires_at_ms != 0 && element->expires_at_ms <= fsm->stamp_ms &&
            fsm->format >= VXC_FORMAT_EXPIRY && !VXC_PLANTED(expired_entry_is_visible);
@@ -95,7 +96,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_KEY_COLLISION);
         return false;
     }
-    place->expired = is_expired(fsm, &place->old);
+    place->expired = vxc_element_is_expired(fsm, &place->old);
     place->found = !place->expired;
     return true;
 }
@@ -158,7 +159,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     vxc_object_row_key(object, &prefix);
-    scan = vxc_page_scan(fsm, db, &prefix, query->key, result);
+    scan = vxc_skip_scan(fsm, db, &prefix, query->key, result);
     if (scan == NULL) {
         return;
     }
@@ -168,9 +169,9 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
             vxc_fsm_damaged(fsm, db, "malformed element");
             break;
         }
-        if (is_expired(fsm, &element)) {
+        if (vxc_element_is_expired(fsm, &element)) {
             vxc_page_mark(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
-            more = ++skipped == VXC_SCAN_PAGE_ROWS_MAX;
+            more = ++skipped >= VXC_SCAN_PAGE_ROWS_MAX && page.row_count > 0;
             continue;
         }
         more = !vxc_page_has_room(&page, item_size(&element, what));

@@ -33,6 +33,9 @@ int vxc_element_decode(struct vxc_slice row_key, size_t key_offset, struct vxc_s
 void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc_row_key *key,
                      const struct vxc_element *element);
 
+/* Whether it is invisible, although its row still exists. */
+bool vxc_element_is_expired(const struct vxc_fsm *fsm, const struct vxc_element *element);
+
 /* Where an element is, or would be. */
 struct vxc_place {
     /* NULL when there is no object of that name; then nothing else is set */
@@ -53,7 +56,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command);
 
-/* Page of an object's elements in the order of keys; query: key cursor, b limits. It skips at most VXC_SCAN_PAGE_ROWS_MAX expired entries, and may therefore be empty but have a cursor. */
+/* Page of an object's elements in the order of keys; query: key cursor, b limits. Once it has a row, it also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                       const struct vxc_command *query, enum vxc_scan_what what,
                       struct vxc_result *result);

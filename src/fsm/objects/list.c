@@ -106,25 +106,34 @@ void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail)
     vxc_must(vxc_buffer_append(cursor, tail.data, tail.size));
 }
 
+bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
+                    struct vxc_row_key *from)
+{
+    *from = *prefix;
+    if (cursor.data == NULL) {
+        return true;
+    }
+    if (cursor.size < 1 || cursor.data[0] != CURSOR_FORMAT ||
+        cursor.size - 1 > (size_t)VXC_ROW_KEY_SIZE_MAX - prefix->size) {
+        return false;
+    }
+    memcpy(from->data + from->size, cursor.data + 1, cursor.size - 1);
+    from->size = (uint16_t)(from->size + cursor.size - 1);
+    return true;
+}
+
 struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                      const struct vxc_row_key *prefix, struct vxc_slice cursor,
                                      struct vxc_result *result)
 {
-    struct vxc_row_key from = *prefix;
+    struct vxc_row_key from;
 
-    if (cursor.data == NULL) {
-        return vxc_table_scan_open(fsm->table, db, vxc_row_key_slice(prefix),
-                                   vxc_row_key_slice(prefix), false);
-    }
-    if (cursor.size < 1 || cursor.data[0] != CURSOR_FORMAT ||
-        cursor.size - 1 > (size_t)VXC_ROW_KEY_SIZE_MAX - prefix->size) {
+    if (!vxc_page_start(prefix, cursor, &from)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return NULL;
     }
-    memcpy(from.data + from.size, cursor.data + 1, cursor.size - 1);
-    from.size = (uint16_t)(from.size + cursor.size - 1);
     return vxc_table_scan_open(fsm->table, db, vxc_row_key_slice(prefix), vxc_row_key_slice(&from),
-                               true);
+                               cursor.data != NULL);
 }
 
 static bool add_row(struct vxc_page *page, struct vxc_slice tail, const struct vxc_page_row *row)

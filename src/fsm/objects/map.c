@@ -17,6 +17,7 @@
 #include "fsm/objects/element.h"
 
 #include "base/check.h"
+#include "fsm/objects/skip.h"
 
 static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)
 {
@@ -99,6 +100,9 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                          vxc_row_key_slice(&place->key), size);
     }
     vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
+    if (fsm->skips != NULL) {
+        vxc_skips_note_put(fsm, &place->key);
+    }
     vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
     if (due_ms != 0 && old_due_ms == 0) {
         fsm->ttls_added++;

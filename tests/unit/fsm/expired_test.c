@@ -2,6 +2,7 @@
  * removes them at once. */
 #include "fsm/expiry.h"
 #include "fsm/limit.h"
+#include "fsm/objects/skip.h"
 #include "harness.h"
 
 #include <stdio.h>
@@ -96,19 +97,64 @@ static void entries_and_commands_remove_a_limited_number(void **state)
     assert_int_equal(backlog(h), 1);
 }
 
-static void a_page_skips_a_limited_number(void **state)
+static struct vxc_command scan_of(const char *map)
+{
+    return (struct vxc_command){.op = VXC_OP_MAP_SCAN, .name = text(map), .a = VXC_SCAN_KEYS};
+}
+
+static void a_page_has_a_row_and_then_skips_a_limited_number(void **state)
 {
     struct harness *h = *state;
-    struct vxc_command scan = {.op = VXC_OP_MAP_SCAN, .name = text("m"), .a = VXC_SCAN_KEYS};
+    struct vxc_command scan = scan_of("m");
 
-    fill(h, "m", VXC_SCAN_PAGE_ROWS_MAX);
-    assert_int_equal(put(h, 0, "m", VXC_SCAN_PAGE_ROWS_MAX, 0), 0);
+    fill(h, "m", VXC_SCAN_PAGE_ROWS_MAX + 1);
+    assert_int_equal(put(h, 0, "m", 99999, 0), 0);
     fixture_pass_time(&h->f, TTL_MS);
-    assert_int_equal(harness_ask(h, scan)->number, 0);
-    scan.key = harness_copy(h->f.result.next);
+    assert_slice_is(fixture_item(harness_ask(h, scan)->value, 0), "99999");
+    assert_int_equal(put(h, 0, "m", 0, 0), 0);
     assert_int_equal(harness_ask(h, scan)->number, 1);
+    scan.key = harness_copy(h->f.result.next);
+    assert_slice_is(fixture_item(harness_ask(h, scan)->value, 0), "99999");
     assert_null(h->f.result.next.data);
     harness_drop(scan.key);
+}
+
+static void a_scan_passes_them_in_steps_and_sees_writes_meanwhile(void **state)
+{
+    struct harness *h = *state;
+    const struct vxc_command scan = scan_of("m");
+    uint64_t before;
+
+    fill(h, "m", 5 * VXC_EXPIRY_SKIP_ROWS);
+    fixture_pass_time(&h->f, TTL_MS);
+    for (int step = 0; step <= 5; step++) {
+        assert_int_equal(vxc_fsm_scan_must_wait(h->f.fsm, &scan), step < 5);
+    }
+    before = vxc_fsm_work(h->f.fsm);
+    assert_int_equal(harness_ask(h, scan)->number, 0);
+    assert_null(h->f.result.next.data);
+    assert_in_range(vxc_fsm_work(h->f.fsm) - before, 1, VXC_EXPIRY_SKIP_ROWS);
+    assert_int_equal(put(h, 0, "m", 7, 0), 0);
+    assert_int_equal(harness_ask(h, scan)->number, 1);
+}
+
+static void abandoned_scans_do_not_block_others(void **state)
+{
+    struct harness *h = *state;
+    struct vxc_command scan = scan_of("m");
+    uint8_t cursor[] = {1, 0};
+    unsigned calls = 0;
+
+    fill(h, "m", VXC_EXPIRY_SKIP_ROWS);
+    fixture_pass_time(&h->f, TTL_MS);
+    scan.key = vxc_slice(cursor, sizeof cursor);
+    for (; cursor[1] < VXC_SKIPS_MAX; cursor[1]++) {
+        assert_true(vxc_fsm_scan_must_wait(h->f.fsm, &scan));
+    }
+    while (vxc_fsm_scan_must_wait(h->f.fsm, &scan)) {
+        assert_in_range(++calls, 1, 100000);
+    }
+    assert_true(calls > 1);
 }
 
 static void an_expiry_is_sent_once_and_before_the_next_write(void **state)
@@ -283,7 +329,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(they_are_invisible_also_after_a_restart),
         T(entries_and_commands_remove_a_limited_number),
-        T(a_page_skips_a_limited_number),
+        T(a_page_has_a_row_and_then_skips_a_limited_number),
+        T(a_scan_passes_them_in_steps_and_sees_writes_meanwhile),
+        T(abandoned_scans_do_not_block_others),
         T(an_expiry_is_sent_once_and_before_the_next_write),
         T(a_clear_sends_the_oldest_expiries_and_covers_the_rest),
         T(they_do_not_count_against_a_limit),

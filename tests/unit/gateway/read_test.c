@@ -268,6 +268,38 @@ static void a_size_between_writes_waits_for_the_count_of_expired_rows(void **sta
     client_close(&c);
 }
 
+static void a_scan_reaches_its_first_row_over_several_turns(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m = message_of(VXC_KIND_MAP_SCAN);
+    struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "last", "v");
+    struct client c;
+    uint8_t key[8];
+
+    client_open(w, &c);
+    w->state.flags = VXC_ENTRY_DEFERS_EXPIRY;
+    (void)fixture_run(&w->state, &put);
+    put.a = 1000;
+    put.key = vxc_slice(key, sizeof key);
+    for (uint64_t i = 0; i < 2 * VXC_SCAN_PAGE_ROWS_MAX; i++) {
+        vxc_store_be64(key, i);
+        (void)fixture_run(&w->state, &put);
+    }
+    fixture_pass_time(&w->state, 1000);
+    m.map_scan.map = text("m");
+    m.map_scan.what = VXC_SCAN_KEYS;
+    queue(&c, &m);
+    flush(&c);
+    world_settle(w);
+    client_expect_nothing(&c);
+    for (int i = 0; i < 10; i++) {
+        world_settle(w);
+    }
+    client_expect(&c, c.request_id, VXC_KIND_PAGE_REPLY, &m);
+    assert_int_equal(m.page_reply.rows.count, 1);
+    client_close(&c);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -277,6 +309,7 @@ int main(void)
         test(a_write_waits_behind_large_reads),
         test(scans_between_two_writes_are_limited),
         test(a_size_between_writes_waits_for_the_count_of_expired_rows),
+        test(a_scan_reaches_its_first_row_over_several_turns),
         test(a_waiting_write_is_not_proposed_after_a_failover),
         test(a_deposed_primary_reports_no_index_beyond_its_events),
         test(replies_kept_between_two_writes_are_limited),

@@ -1,0 +1,141 @@
+#include "fsm/objects/skip.h"
+
+#include "base/planted.h"
+#include "fsm/expired.h"
+#include "fsm/expiry.h"
+#include "fsm/memory.h"
+#include "fsm/objects/element.h"
+
+/* A scan that waits asks in every turn. After this many calls for others, its client has left. */
+enum { ABANDONED_CALLS = 16384 };
+
+struct position {
+    struct vxc_row_key key;
+    bool after; /* the key itself is excluded */
+};
+
+struct skip {
+    struct position start;
+    struct vxc_row_key end;  /* all entries from the start to before this key have expired */
+    uint64_t reserved_until; /* in calls; 0 once it is complete */
+};
+
+struct vxc_skips {
+    uint64_t calls;
+    struct skip all[VXC_SKIPS_MAX];
+};
+
+static int compare(const struct vxc_row_key *a, const struct vxc_row_key *b)
+{
+    return vxc_slice_compare(vxc_row_key_slice(a), vxc_row_key_slice(b));
+}
+
+static struct skip *find(struct vxc_skips *skips, const struct position *start)
+{
+    for (struct skip *skip = skips->all; skip < skips->all + VXC_SKIPS_MAX; skip++) {
+        if (skip->start.after == start->after && compare(&skip->start.key, &start->key) == 0) {
+            return skip;
+        }
+    }
+    return NULL;
+}
+
+static struct skip *find_unreserved(struct vxc_skips *skips)
+{
+    for (struct skip *skip = skips->all; skip < skips->all + VXC_SKIPS_MAX; skip++) {
+        if (skip->reserved_until < skips->calls) {
+            return skip;
+        }
+    }
+    return NULL;
+}
+
+struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                     const struct vxc_row_key *prefix, struct vxc_slice cursor,
+                                     struct vxc_result *result)
+{
+    struct position start = {.after = cursor.data != NULL};
+    const struct skip *skip = fsm->skips != NULL && vxc_page_start(prefix, cursor, &start.key)
+                                  ? find(fsm->skips, &start)
+                                  : NULL;
+
+    return skip == NULL ? vxc_page_scan(fsm, db, prefix, cursor, result)
+                        : vxc_table_scan_open(fsm->table, db, vxc_row_key_slice(prefix),
+                                              vxc_row_key_slice(&skip->end), false);
+}
+
+void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
+{
+    if (!vxc_fsm_scans_may_wait(fsm)) {
+        vxc_free(fsm->skips);
+        fsm->skips = NULL;
+        return;
+    }
+    for (struct skip *skip = fsm->skips->all; skip < fsm->skips->all + VXC_SKIPS_MAX; skip++) {
+        if (compare(key, &skip->end) < 0 &&
+            compare(key, &skip->start.key) >= (skip->start.after ? 1 : 0) &&
+            !VXC_PLANTED(expired_range_hides_put)) {
+            skip->end = *key;
+        }
+    }
+}
+
+/* Reads up to `rows` entries and closes the scan. True if that many have expired; *last is the last
+ * expired one. */
+static bool pass_expired(const struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows,
+                         struct vxc_row_key *last)
+{
+    struct vxc_element element;
+    struct vxc_slice key, body;
+
+    while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
+           vxc_element_decode(key, VXC_ROW_ELEMENT_KEY_MIN, body, &element) == 0 &&
+           vxc_element_is_expired(fsm, &element)) {
+        memcpy(last->data, key.data, key.size);
+        last->size = (uint16_t)key.size;
+        rows--;
+    }
+    vxc_table_scan_close(scan);
+    return rows == 0;
+}
+
+bool vxc_fsm_scans_may_wait(const struct vxc_fsm *fsm)
+{
+    return !vxc_expired_is_counted(fsm) ||
+           vxc_fsm_expiry_stats(fsm).backlog_rows >= VXC_EXPIRY_SKIP_ROWS;
+}
+
+bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query)
+{
+    struct position start = {.after = query->key.data != NULL};
+    struct vxc_row_key prefix, last = {0};
+    struct vxc_result unused;
+    struct vxc_object *map;
+    struct skip *skip;
+    bool waits;
+
+    if (vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &map) != 0 ||
+        map == NULL) {
+        return false;
+    }
+    vxc_object_row_key(map, &prefix);
+    if (!vxc_page_start(&prefix, query->key, &start.key)) {
+        return false;
+    }
+    if (fsm->skips == NULL) {
+        fsm->skips = vxc_must_calloc(1, sizeof *fsm->skips);
+    }
+    fsm->skips->calls++;
+    skip = find(fsm->skips, &start);
+    skip = skip != NULL ? skip : find_unreserved(fsm->skips);
+    waits = pass_expired(fsm, vxc_skip_scan(fsm, VXC_DB_MAPS, &prefix, query->key, &unused),
+                         skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
+    if (skip != NULL && waits) { /* the query itself passes the last few, as its own work */
+        skip->start = start;
+        skip->end = last;
+        skip->reserved_until = fsm->skips->calls + ABANDONED_CALLS;
+    } else if (skip != NULL) {
+        skip->reserved_until = 0;
+    }
+    return waits;
+}
