@@ -8,6 +8,7 @@
 
 #define FEATURE_CLUSTER_ID 128u /* see vxc_core_on_hello_event() */
 #define FEATURE_SESSION    256u /* a session request follows, so the primary must be ready */
+#define FEATURE_RESUME     512u /* that request is a resume */
 
 static uint64_t unreachable_term(const struct vxc_core *core)
 {
@@ -23,8 +24,9 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
-    hello.hello.features |=
-        FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0);
+    hello.hello.features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID |
+                            (core->session.wanted ? FEATURE_SESSION : 0) |
+                            (core->session.id != 0 ? FEATURE_RESUME : 0);
     if (core->probing) {
         hello.hello.features |= FEATURE_PROBE;
     } else {

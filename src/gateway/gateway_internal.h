@@ -32,9 +32,10 @@ enum {
     VXC_FEATURE_RENEWALS = 64, /* the client accepts unrequested renewals and fragments */
     VXC_FEATURE_CLUSTER_ID = 128, /* the reply is repeated as an event when the cluster has an id */
     VXC_FEATURE_SESSION = 256,    /* a session request follows, so the primary must be ready */
-    VXC_FEATURES = VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION |
-                   VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
-                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_RESUME = 512,     /* that request is a resume */
+    VXC_FEATURES = VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID |
+                   VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
+                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -222,6 +223,7 @@ struct vxc_caller {
     bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
     bool greeted;             /* its first frame has come */
+    bool has_announced;       /* a resume */
     bool is_dated;            /* its serial is final */
     bool lacks_cluster_id;    /* its last hello reply had none */
     bool operates;            /* a guest that says that it is an operator */
@@ -275,8 +277,9 @@ struct vxc_gateway {
     struct vxc_pending *failover; /* that is held, if any */
     uint64_t epoch;               /* vxc_replica_epoch(), as of the last turn or role change */
     struct vxc_pending *free_requests;
-    uint64_t leases_due_ms; /* next look at the leases */
-    uint64_t resumed_ms;    /* when an inherited session was last resumed */
+    uint64_t leases_due_ms;      /* next look at the leases */
+    uint64_t resumed_ms;         /* when an inherited session was last resumed */
+    uint64_t announcements_left; /* see vxc_leases_on_announcement() */
     uint64_t last_turn_ms;
     uint64_t turn_us;      /* the clock, as it was when this turn first asked for it; 0 = not yet */
     uint64_t result_index; /* of the entry whose results come */
@@ -731,6 +734,8 @@ bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller
 bool vxc_lease_may_have_applied(const struct vxc_pending *request);
 void vxc_lease_drop(struct vxc_gateway *gateway, struct vxc_lease *lease);
 void vxc_leases_restart(struct vxc_gateway *gateway); /* a new primary: all begin anew */
+/* A hello has announced a resume. */
+void vxc_leases_on_announcement(struct vxc_caller *caller);
 /* This node is no longer the primary: closes the connections of sessions once their replies are
  * sent. */
 void vxc_leases_leave(struct vxc_gateway *gateway);

@@ -194,13 +194,30 @@ static void add_each(void *data, const struct vxc_session_view *view)
         lease->closed_ms = 0;
         lease->expiring = false;
         lease->is_inherited = true;
+        g->announcements_left++;
         lease->serial_min = g->next_serial;
     }
 }
 
 void vxc_leases_restart(struct vxc_gateway *g)
 {
+    g->announcements_left = 0;
     vxc_fsm_each_session(g->options.fsm, add_each, g);
+}
+
+/* Clients that share a slow processor advance in step, so all their hellos can precede the first
+ * resume. Authenticated ones count as progress too, at most one per inherited session. */
+void vxc_leases_on_announcement(struct vxc_caller *caller)
+{
+    struct vxc_gateway *g = caller->gateway;
+
+    if (g->leading && g->announcements_left > 0 && !caller->has_announced &&
+        caller->refusal == NULL && caller->close_due_ms == 0 &&
+        !VXC_PLANTED(lease_announcement_ignored)) {
+        caller->has_announced = true;
+        g->announcements_left--;
+        g->resumed_ms = vxc_gateway_now_ms(g);
+    }
 }
 
 void vxc_leases_leave(struct vxc_gateway *g)

@@ -486,6 +486,9 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         vxc_identity_hello(r->caller, m->hello.token);
         vxc_audit_hello(r->caller, m);
         vxc_reach_on_hello(r->caller, &m->hello);
+        if ((m->hello.features & VXC_FEATURE_RESUME) != 0) {
+            vxc_leases_on_announcement(r->caller);
+        }
         enter_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
         enter_namespace(r, m->use_namespace.namespace_name);

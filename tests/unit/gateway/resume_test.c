@@ -196,6 +196,34 @@ static void failed_and_repeated_resumes_postpone_nothing(void **state)
     expect_expiry_in(w, sessions[0], 1000);
 }
 
+static void announce(struct world *w, const char *token)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+
+    m.hello = (struct vxc_msg_hello){.version_min = 1,
+                                     .version_max = 1,
+                                     .features = VXC_FEATURE_RESUME,
+                                     .token = vxc_slice_of_string(token)};
+    client_open(w, &current);
+    client_expect(&current, client_send(&current, &m), VXC_KIND_HELLO_REPLY, &m);
+    client_close(&current);
+}
+
+static void one_authenticated_hello_per_session_counts_as_progress(void **state)
+{
+    struct world *w = *state;
+    uint64_t session;
+
+    inherit(w, &session, 1);
+    world_lead(w);
+    announce(w, "wrong");
+    pass(w, TIMEOUT_MS);
+    announce(w, "");
+    pass(w, 1000);
+    announce(w, "");
+    expect_expiry_in(w, session, TIMEOUT_MS / 2 - 1000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -205,6 +233,7 @@ int main(void)
         TEST(a_delayed_hello_does_not_revive_an_abandoned_connection),
         TEST(the_cluster_id_is_announced_before_the_members),
         TEST(expiry_waits_while_resumes_progress),
+        TEST(one_authenticated_hello_per_session_counts_as_progress),
         TEST(the_postponement_is_limited),
         TEST(failed_and_repeated_resumes_postpone_nothing),
     };

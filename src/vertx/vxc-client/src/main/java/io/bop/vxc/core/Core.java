@@ -173,7 +173,7 @@ public final class Core {
     }
 
     private void sendHello() {
-        handshakeId = out.request(handshake.request(session.isWanted()));
+        handshakeId = out.request(handshake.request(session.isWanted(), session.isOpen()));
     }
 
     /**

@@ -24,6 +24,7 @@ final class Handshake {
     private static final long FEATURE_RENEWALS = 64; // the client accepts unrequested renewals and fragments
     private static final long FEATURE_CLUSTER_ID = 128; // the reply is repeated as an event when the cluster has an id
     private static final long FEATURE_SESSION = 256; // a session request follows, so the primary must be ready
+    private static final long FEATURE_RESUME = 512; // that request is a resume
     private static final byte[] NONE = new byte[0];
 
     private static long processId; // not set in the initializer, which may run when a native image is built
@@ -66,10 +67,11 @@ final class Handshake {
         anonymous = check != null && check.isLearned() && (namespace.length > 0 || token.length > 0);
     }
 
-    Message request(boolean forSession) {
+    Message request(boolean forSession, boolean resumes) {
         long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
-        features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0);
+        features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0)
+                | (resumes ? FEATURE_RESUME : 0);
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
                 anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());

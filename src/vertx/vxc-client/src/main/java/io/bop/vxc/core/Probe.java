@@ -25,10 +25,11 @@ public final class Probe {
     }
 
     /** Returns the next hello to send. */
-    public ByteBuffer request(boolean forSession) {
+    public ByteBuffer request(boolean forSession, boolean resumes) {
         reply = null;
         anonymous = handshake.anonymous;
-        return Frame.encode(Frame.REQUEST, Kind.HELLO.number, REQUEST_ID, handshake.request(forSession).encode());
+        Message hello = handshake.request(forSession, resumes);
+        return Frame.encode(Frame.REQUEST, Kind.HELLO.number, REQUEST_ID, hello.encode());
     }
 
     /** Returns the buffer for incoming bytes. Call {@link #received} after filling it. */

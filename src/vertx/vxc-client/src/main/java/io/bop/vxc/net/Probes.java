@@ -101,7 +101,7 @@ final class Probes {
 
         private void exchange(long nowMs) throws IOException {
             if (!waiting && nowMs >= dueMs) {
-                output = new ByteBuffer[] {probe.request(core.hasSession())};
+                output = new ByteBuffer[] {probe.request(core.hasSession(), core.sessionId() != 0)};
                 waiting = true;
                 dueMs = nowMs + Math.min(Limits.CONNECT_MS_ALONE, core.attemptCapMs());
             }
