@@ -56,7 +56,8 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command);
 
-/* Page of an object's elements in the order of keys; query: key cursor, b limits. Once it has a row, it also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
+/* Page of an object's elements in the order of keys; query: key cursor, b limits. Once it has a
+ * row, it also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                       const struct vxc_command *query, enum vxc_scan_what what,
                       struct vxc_result *result);

@@ -1,6 +1,8 @@
 /* UPGRADE: migrates the state from format 1 to format 2. Each list becomes a header and one row per
  * registration, in the same order. Readers see no change, so there is no event. Event rows of
- * format 1 remain valid and are dropped in their turn. Format 6 moves the deadlines of lock waits. */
+ * format 1 remain valid and are dropped in their turn.
+ *
+ * The migration to format 6 moves the deadlines of lock waits. */
 #include "fsm/sessions/format1.h"
 
 #include "fsm/deadline.h"
