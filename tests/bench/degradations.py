@@ -53,8 +53,10 @@ def _full_disk(t: Trial) -> Result:
 
 
 def _unreachable(t: Trial) -> Result:
+    # By design, a single process cannot move our primary.
+    others = [t.start(LIGHT._replace(name=name, sessions=1)) for name in ("second", "third")]
     t.network.cut([t.primary.place], [CLIENTS])
-    return t.observe()
+    return t.observe(*others)
 
 
 def _slow_disk(t: Trial, of_primary: bool) -> Result:
@@ -146,7 +148,7 @@ ROWS = {
     "full-disk": Row("the primary's disk is full, under 8 MB/s of writes", _full_disk),
     "slow-disk": Row("the primary's disk writes 5 of these 8 MB/s", lambda t: _slow_disk(t, True)),
     "slow-follower": Row("a follower's disk writes 5 of these 8 MB/s", lambda t: _slow_disk(t, False)),
-    "unreachable": Row("only its peers reach the primary", _unreachable),
+    "unreachable": Row("its peers reach the primary, but none of three client processes", _unreachable),
     "black-hole": Row("the primary's link drops packets above 1,400 bytes", _black_hole),
     "starved": Row("the primary has 2 % of a core, under 1,000 writes/s", _starved_primary),
     "handover": Row("the primary restarts while a follower with 2 % of a core lags", _handover),
