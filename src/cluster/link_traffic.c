@@ -7,7 +7,7 @@
 
 enum {
     WATCH_MS = 100, /* between checks of a link's progress, which cost a system call */
-    /* From this version of the protocol, a node reads urgent messages on the link that it dialed. */
+    /* From this protocol version, a node reads urgent messages on the link that it dialed. */
     URGENT_VERSION = 7,
 };
 

@@ -3,8 +3,9 @@
  * The primary judges by its own monotonic clock: a session that was silent for its timeout is
  * proposed for expiry. All leases begin anew when a primary takes over, a gap of the loop over a
  * second (a stopped process, a long stall) is added to every lease, sockets are read before
- * anything is judged, and a client that is only delayed counts as in contact (renewal.c): expiry may be late, never early. Sessions of legacy nodes are
- * opened with PING_INTERVAL on top, for they ping at their own pace.
+ * anything is judged, and a client that is only delayed counts as in contact (renewal.c): expiry
+ * may be late, never early. Sessions of legacy nodes are opened with PING_INTERVAL on top, for they
+ * ping at their own pace.
  *
  * A client may say that its session is to end soon after it has closed the connection, as the
  * system does for a process that was killed (close_grace_ms). Only this primary knows of it: a new
