@@ -27,7 +27,6 @@ static struct {
 static _Atomic uint64_t skipped_us;
 static atomic_int allocations_left; /* that extend a file */
 static atomic_bool is_full_xfs;     /* which also refuses blocks that a file already has */
-static atomic_bool is_stalled;      /* an allocation that will fail does not return yet */
 
 __typeof__(vxc_clock_now_us) __real_vxc_clock_now_us, __wrap_vxc_clock_now_us;
 __typeof__(vxc_disk_allocate) __real_vxc_disk_allocate, __wrap_vxc_disk_allocate;
@@ -44,9 +43,6 @@ int __wrap_vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
 
     if (fstat(fd, &st) == 0 && (uint64_t)st.st_size < size && allocations_left-- <= 0) {
         (void)__real_vxc_disk_allocate(fd, (uint64_t)st.st_size + BLOCK, reserved);
-        while (is_stalled) {
-            (void)poll(NULL, 0, 1);
-        }
         return VXC_ENOSPC;
     }
     return is_full_xfs ? VXC_ENOSPC : __real_vxc_disk_allocate(fd, size, reserved);
@@ -209,30 +205,28 @@ static void a_spare_that_cannot_grow_is_kept_on_xfs(void **state)
 }
 
 /* The first segment is dropped while a new spare is still failing to get its space. */
+/* The base record has dropped the segment, but its file has not become the spare yet. */
 static void a_restart_keeps_the_dropped_segment_that_a_full_disk_needs(void **state)
 {
-    char crashed[PATH_SIZE];
-
     (void)state;
     allocations_left = 0;
-    is_stalled = true;
     skipped_us += VXC_LOG_SEGMENT_FILL_MS * 1000ull;
-    write_and_compact(FIRST - 2 * BLOCK);
-    folder_make(crashed);
-    folder_copy(f.path, crashed);
-    is_stalled = false;
-    for (int crashes = 0; crashes < 2; crashes++) {
-        vxc_log_close(f.log);
-        if (crashes) {
-            folder_copy(crashed, f.path);
-        }
-        f.log = log_open_ok(f.path, &f.options);
+    for (int is_finished = 0; is_finished < 2; is_finished++) {
+        const struct vxc_log_base base = {.index = vxc_log_last_index(f.log) + 1, .term = 1};
+
+        entry_append(f.log, 1, FIRST - 2 * BLOCK);
+        vxc_log_sync(f.log);
+        assert_int_equal(stats().segments, 2);
+        assert_int_equal(vxc_log_begin_compaction(f.log, &base, 0, NULL), 0);
+        assert_int_equal(is_finished ? vxc_log_finish_compaction(f.log, true, NULL) : 0, 0);
+        reopen();
+        assert_int_equal(vxc_log_base(f.log)->index, base.index);
         for (int i = 0; i < 4; i++) {
             write_and_compact(FIRST - 2 * BLOCK);
         }
         reopen();
+        compact();
     }
-    folder_remove(crashed);
 }
 
 static void entries_can_be_truncated_across_an_early_rotation(void **state)
