@@ -85,6 +85,7 @@ void carry(struct cluster *c, uint64_t from, uint64_t to)
         check_size(&message, c->frame_bytes);
         c->carried[message.type]++;
         if (!c->up[to] || c->cut[from][to] ||
+            (c->drops_reports && message.type == VXC_PEER_REPORT) ||
             (to == c->unprobed && message.type == VXC_PEER_PROBE)) {
             continue;
         }

@@ -199,6 +199,7 @@ static void followers_with_full_logs_keep_their_primary(void **state)
 
     (void)state;
     cluster_create_of(&c, 3);
+    c.drops_reports = true;
     id = primary(&c);
     settle(&c);
     full_for_good[0] = c.worlds[another(&c, id)].log;

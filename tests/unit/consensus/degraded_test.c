@@ -212,6 +212,18 @@ static void a_primary_with_a_slow_disk_hands_over(void **state)
     assert_int_equal(elections(), 1);
 }
 
+static void a_hung_primary_hands_over_to_members_of_an_older_release(void **state)
+{
+    (void)state;
+    c.drops_reports = true;
+    vxc_replica_disconnected(replica(first), second);
+    vxc_replica_disconnected(replica(first), third);
+    delay_log(first);
+    write_for(3 * SECOND);
+    assert_int_not_equal(primary(&c), first);
+    assert_int_equal(elections(), 1);
+}
+
 static void equally_slow_disks_keep_their_primary(void **state)
 {
     (void)state;
@@ -336,6 +348,7 @@ int main(void)
         TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
+        TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(the_role_avoids_a_member_with_an_apply_backlog),
