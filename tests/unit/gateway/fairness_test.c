@@ -41,7 +41,7 @@ static uint32_t overload(struct world *w, struct client *heavy)
 static void a_paused_writer_loses_nothing_and_keeps_its_order(void **state)
 {
     struct world *w = *state;
-    struct client heavy;
+    static struct client heavy;
     struct vxc_message m;
     const uint32_t id = overload(w, &heavy);
 
@@ -59,7 +59,7 @@ static void a_paused_writer_loses_nothing_and_keeps_its_order(void **state)
 static void a_light_writer_passes_a_paused_one(void **state)
 {
     struct world *w = *state;
-    struct client heavy, light;
+    static struct client heavy, light;
     struct vxc_message m;
     uint32_t id;
 
@@ -81,7 +81,7 @@ static void a_light_writer_passes_a_paused_one(void **state)
 static void a_paused_writer_is_redirected_after_a_failover(void **state)
 {
     struct world *w = *state;
-    struct client heavy;
+    static struct client heavy;
     const uint32_t id = overload(w, &heavy);
 
     world_follow(w, 2);
