@@ -79,8 +79,10 @@ mkdir "$work/backups"
 node_start "$data" --backup "$work/backups" --backup-every 1s --backup-keep 2
 corrupts_a_backup() { # the newest, so that retention verifies it before it expires an older one
     local newest
+    kill -STOP "$node" # or retention could remove the file first
     newest=$(find "$work/backups" -name '*.snap' | sort | tail -n 1)
     [ -z "$newest" ] || [ "$newest" = "${corrupted-}" ] || flip "$newest" $(($(stat -c %s "$newest") / 2))
+    kill -CONT "$node"
     corrupted=$newest
     [ "$(status_value corruption.snapshot_total)" -gt 0 ]
 }
