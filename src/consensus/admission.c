@@ -27,6 +27,9 @@ const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
          "busy: too many changes are waiting to be written to the state file; retry later"},
     [VXC_WAIT_WRITE_QUEUE] = {VXC_EBUSY, "write_queue",
                               "busy: too many requests are waiting to be committed; retry later"},
+    [VXC_WAIT_HANDOVER] =
+        {VXC_EBUSY, "handover",
+         "busy: the primary is out of disk space or memory, and transfers its role; retry later"},
     [VXC_REJECT_LOG_FULL] =
         {VXC_ENOSPC, "log_full",
          "no space: the disk of the primary is full, and its Raft log cannot be truncated; "

@@ -22,6 +22,7 @@ enum vxc_admission {
     VXC_WAIT_QUOTA,
     VXC_WAIT_COMMIT_BACKLOG,
     VXC_WAIT_WRITE_QUEUE, /* decided by the gateway; see vxc_replica_queue_space() */
+    VXC_WAIT_HANDOVER,    /* replaces a rejection; see vxc_replica_will_hand_over() */
     VXC_REJECT_LOG_FULL,
     VXC_REJECT_DISK_FULL,
     VXC_REJECT_QUORUM_DISK_FULL,

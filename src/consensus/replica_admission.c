@@ -241,13 +241,14 @@ void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission dec
     }
 }
 
-static void record_rejection(struct vxc_replica *replica, enum vxc_admission decision,
-                             uint64_t size)
+/* A write that only this member cannot store waits for the next primary. */
+static enum vxc_admission defer_rejection(const struct vxc_replica *replica,
+                                          enum vxc_admission decision)
 {
-    replica->admission.totals[decision]++;
-    if (decision == VXC_REJECT_DISK_FULL) {
-        vxc_replica_record_refusal(replica, size);
-    }
+    const bool is_local = decision == VXC_REJECT_LOG_FULL || decision == VXC_REJECT_DISK_FULL ||
+                          decision == VXC_REJECT_MEMORY;
+
+    return is_local && vxc_replica_will_hand_over(replica) ? VXC_WAIT_HANDOVER : decision;
 }
 
 enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
@@ -272,12 +273,16 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
         request = request_of(replica, VXC_WRITE_REMOVAL, size); /* it adds nothing to the state */
         decision = vxc_admission_decide(&facts, &request);
     }
+    if (decision == VXC_REJECT_DISK_FULL) {
+        vxc_replica_record_refusal(replica, request.state_bytes);
+    }
+    decision = defer_rejection(replica, decision);
     if (decision == VXC_ACCEPT) {
         replica->admission.quota_in_flight += request.quota_bytes;
     } else if (vxc_admission_waits(decision)) {
         vxc_replica_record_wait(replica, decision);
     } else {
-        record_rejection(replica, decision, request.state_bytes);
+        replica->admission.totals[decision]++;
     }
     *write_class = request.write_class;
     return decision;
@@ -288,7 +293,8 @@ bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_cla
 {
     const struct vxc_admission_facts facts = all_facts(replica);
     const struct vxc_admission_request request = request_of(replica, write_class, size);
-    const enum vxc_admission decision = vxc_admission_decide(&facts, &request);
+    const enum vxc_admission decision =
+        defer_rejection(replica, vxc_admission_decide(&facts, &request));
 
     if (!replica->ready || !vxc_admission_waits(decision)) {
         return false;
@@ -312,7 +318,8 @@ enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size)
 {
     const struct vxc_admission_facts facts = log_facts(replica);
-    const enum vxc_admission decision = vxc_admission_decide_entry(&facts, write_class, size);
+    const enum vxc_admission decision =
+        defer_rejection(replica, vxc_admission_decide_entry(&facts, write_class, size));
 
     if (vxc_admission_waits(decision)) {
         vxc_replica_record_wait(replica, decision);

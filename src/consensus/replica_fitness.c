@@ -81,7 +81,7 @@ void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_
 
 /* ---- symptoms ---- */
 
-static bool lacks_space(const struct vxc_replica *replica)
+bool vxc_replica_lacks_space(const struct vxc_replica *replica)
 {
     const struct vxc_log_space log = vxc_log_space(replica->options.log);
     const uint64_t retry_ms = replica->admission.log_retry_ms;
@@ -131,7 +131,7 @@ static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
     if (replica->fitness.is_stopping && replica->role != VXC_ENGINE_LEADER) {
         return VXC_IMPAIRED_STOPPING;
     }
-    if (lacks_space(replica) && !replica->disk.hangs) {
+    if (vxc_replica_lacks_space(replica) && !replica->disk.hangs) {
         return VXC_IMPAIRED_SPACE;
     }
     if (has_slow_log(replica)) {

@@ -232,6 +232,18 @@ static bool is_acceptable(const struct vxc_replica *replica, const struct vxc_re
            (f->impairment == VXC_IMPAIRED_SPACE && impairment_of(replica, heir) < f->impairment);
 }
 
+bool vxc_replica_will_hand_over(const struct vxc_replica *replica)
+{
+    const struct vxc_replica_peer *heir;
+
+    if (replica->role != VXC_ENGINE_LEADER || !vxc_replica_lacks_space(replica) ||
+        replica->fitness.impairment == VXC_IMPAIRED_CLIENTS) {
+        return false;
+    }
+    heir = find_heir(replica, VXC_IMPAIRED_SPACE);
+    return heir != NULL && impairment_of(replica, heir) < VXC_IMPAIRED_SPACE;
+}
+
 static bool is_due(const struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;

@@ -609,6 +609,7 @@ void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms);
 
 /* Once per turn, after apply and the flush. */
 void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms);
+bool vxc_replica_lacks_space(const struct vxc_replica *replica); /* on disk or in memory */
 /* This primary has submitted an entry whose commands have this average size. */
 void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size);
 struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica);
@@ -624,6 +625,8 @@ bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
 
 /* Once per turn, after vxc_replica_assess(): an impaired primary gives up its role. */
 void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms);
+/* Whether this primary lacks space, and will transfer its role if that lasts. */
+bool vxc_replica_will_hand_over(const struct vxc_replica *replica);
 /* The reason for which it has done so, while the hold-off lasts. */
 enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
 /* At the engine's timeout. True: this node leaves the election to the others. */

@@ -248,6 +248,20 @@ static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
     put(&c, primary(&c), "k", "v");
 }
 
+static void a_full_primary_rejects_writes_only_if_it_cannot_hand_over(void **state)
+{
+    const struct vxc_command write = {.op = VXC_OP_MAP_PUT, .name = vxc_slice("m", 1)};
+
+    (void)state;
+    disks[first].is_full = true;
+    assert_int_equal(vxc_replica_propose(replica(first), &write, NULL), VXC_EBUSY);
+    assert_true(vxc_replica_write_must_wait(replica(first), VXC_WRITE_GROWTH, 1));
+    disks[second].is_full = true;
+    turns(&c, SECOND);
+    assert_false(vxc_replica_write_must_wait(replica(first), VXC_WRITE_GROWTH, 1));
+    assert_int_equal(vxc_replica_propose(replica(first), &write, NULL), VXC_ENOSPC);
+}
+
 static void the_role_avoids_a_member_with_an_apply_backlog(void **state)
 {
     const uint64_t slow = second < third ? second : third; /* it would win a tie */
@@ -351,6 +365,7 @@ int main(void)
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
+        TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
         TEST(the_role_avoids_a_member_with_an_apply_backlog),
         TEST(the_role_avoids_a_member_that_is_stopping),
         TEST(only_a_majority_of_several_clients_moves_the_role),
