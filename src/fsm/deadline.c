@@ -14,6 +14,7 @@
 #include "base/order.h"
 #include "fsm/expired.h"
 #include "fsm/expiry.h"
+#include "fsm/horizon.h"
 #include "fsm/memory.h"
 #include "fsm/objects/lock_row.h"
 
@@ -124,8 +125,8 @@ struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms)
                                vxc_row_key_slice(&from), false);
 }
 
-struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t id,
-                                              uint64_t generation)
+static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t id,
+                                       uint64_t generation)
 {
     struct vxc_row_key prefix;
 
@@ -135,6 +136,13 @@ struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_
     vxc_row_key_u64(&prefix, generation);
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
                                vxc_row_key_slice(&prefix), false);
+}
+
+static bool has_passed(const struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
+{
+    return deadline->kind == VXC_DEADLINE_MAP_ENTRY
+               ? vxc_horizon_covers(fsm, deadline->due_ms, deadline->row)
+               : deadline->due_ms <= fsm->stamp_ms;
 }
 
 /* Copies up to `rows` keys that are due into fsm->work, because reaping changes rows and cannot run
@@ -147,7 +155,7 @@ static uint64_t collect_due(struct vxc_fsm *fsm, struct vxc_table_scan *scan, ui
 
     vxc_buffer_clear(&fsm->work);
     while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
-        if (deadline.due_ms > fsm->stamp_ms || rows-- == 0) {
+        if (!has_passed(fsm, &deadline) || rows-- == 0) {
             next_ms = deadline.due_ms;
             break;
         }
@@ -164,14 +172,12 @@ static uint64_t first_due_ms(struct vxc_fsm *fsm, struct vxc_table_scan *scan)
 
 void vxc_deadlines_load(struct vxc_fsm *fsm)
 {
-    fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
-    if (fsm->deadline_count == 0) {
-        return;
-    }
+    fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
     fsm->next_due_ms = first_due_ms(fsm, scan_ordered(fsm));
     if (fsm->format >= VXC_FORMAT_EXPIRY) {
         fsm->uncounted_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, 0));
         fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
+        vxc_horizon_load(fsm);
     }
 }
 
@@ -238,7 +244,7 @@ static void reap_map_entries(struct vxc_fsm *fsm)
 
     reap_collected(fsm);
     if (next_ms > fsm->stamp_ms) {
-        fsm->next_expiry_ms = fsm->uncounted_ms = next_ms;
+        fsm->uncounted_ms = next_ms;
     }
 }
 
@@ -249,11 +255,9 @@ void vxc_deadlines_reap(struct vxc_fsm *fsm, bool defers_expiry)
         reap_collected(fsm);
     }
     fsm->time_ms = vxc_max_u64(fsm->time_ms, vxc_min_u64(fsm->next_due_ms, fsm->stamp_ms));
+    vxc_horizon_advance(fsm);
     if (!defers_expiry && vxc_fsm_has_expired(fsm)) {
         reap_map_entries(fsm);
-    }
-    if (fsm->stamp_ms >= fsm->next_expiry_ms) {
-        fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
     }
 }
 
@@ -274,7 +278,7 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         const uint64_t rows = vxc_min_u64(left, vxc_reader_u32(&runs));
 
         /* The rest of the run is already counted. */
-        (void)collect_due(fsm, vxc_deadlines_scan_run(fsm, due_ms, id, generation), rows);
+        (void)collect_due(fsm, scan_run(fsm, due_ms, id, generation), rows);
         reap_collected(fsm);
         left -= rows;
     }

@@ -16,10 +16,8 @@ bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline);
 /* The same, and reports that as corruption. */
 bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_deadline *deadline);
 
-/* Format 6: the deadlines of all map entries from a time on, and those of one map at one time. */
+/* Format 6: the deadlines of all map entries from a time on. */
 struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms);
-struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t id,
-                                              uint64_t generation);
 
 /* Finds the first deadlines after a start or the migration to format 6. */
 void vxc_deadlines_load(struct vxc_fsm *fsm);

@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "fsm/expiry.h"
 #include "fsm/hash.h"
+#include "fsm/horizon.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 
@@ -252,6 +253,8 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
         fsm->uncounted_ms = UINT64_MAX;
         if (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
             fsm->uncounted_ms = deadline.due_ms;
+            fsm->is_counted_to_horizon =
+                fsm->horizon.size != 0 && !vxc_horizon_covers(fsm, deadline.due_ms, deadline.row);
         }
         if (vxc_expired_is_counted(fsm)) {
             fsm->expired->is_awaited = false;
@@ -359,8 +362,7 @@ void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size
     subtract(expired, map, (struct vxc_expired_sum){1, size});
 }
 
-void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation, uint32_t rows,
-                         void (*each)(struct vxc_fsm *fsm, struct vxc_slice row_key))
+void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
 {
     struct group *map;
 
@@ -368,22 +370,6 @@ void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation, 
     map = find(fsm->expired, (struct group_key){id, generation});
     if (map == NULL) {
         return;
-    }
-    for (size_t i = map->first_run; each != NULL && i < map->run_count && rows > 0; i++) {
-        struct vxc_table_scan *scan;
-        struct vxc_deadline deadline;
-        struct vxc_slice key, body;
-
-        if (map->runs[i].rows == 0) {
-            continue;
-        }
-        scan = vxc_deadlines_scan_run(fsm, map->runs[i].due_ms, id, generation);
-        while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
-               vxc_deadline_read(fsm, key, &deadline)) {
-            each(fsm, deadline.row);
-            rows--;
-        }
-        vxc_table_scan_close(scan);
     }
     detach(map);
     subtract(fsm->expired, map->parent, map->sum);

@@ -14,7 +14,8 @@ void vxc_expired_free(struct vxc_fsm *fsm);
 
 static inline bool vxc_expired_is_counted(const struct vxc_fsm *fsm)
 {
-    return fsm->uncounted_ms > fsm->stamp_ms || fsm->uncounted_ms == UINT64_MAX;
+    return fsm->uncounted_ms > fsm->stamp_ms || fsm->uncounted_ms == UINT64_MAX ||
+           fsm->is_counted_to_horizon;
 }
 
 /* Continues the count for about `work` units. Changes no row and invalidates no pointer. */
@@ -25,10 +26,8 @@ bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
 
 /* The deadline row `key` of an entry of `size` bytes was removed. */
 void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size);
-/* This generation of a map is about to be cleared or destroyed. Calls `each`, unless it is NULL,
- * with the row keys of its oldest `rows` expired entries. */
-void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation, uint32_t rows,
-                         void (*each)(struct vxc_fsm *fsm, struct vxc_slice row_key));
+/* This generation of a map is about to be cleared or destroyed. */
+void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
 
 /* Completes the count first. */
 struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);

@@ -1,7 +1,7 @@
 /* Expiry of map entries from state format 6 on, as the other layers see it.
  *
- * An entry is invisible once the stamp of the last log entry has reached its deadline. Its row is
- * removed, and its expiry event sent, by the first of these:
+ * An entry becomes invisible, and its expiry event is sent, when the horizon passes its deadline
+ * (horizon.h). Its row is removed later, by the first of these:
  *
  *   - the start of a log entry without VXC_ENTRY_DEFERS_EXPIRY, which removes the oldest few;
  *   - an EXPIRE command, with which the primary paces the removal of a backlog;
@@ -19,6 +19,9 @@ enum {
     /* Rows removed at the start of a log entry: enough for a steady load, and few enough that the
      * entries in flight when a mass expiry begins do not fill a commit. Part of state format 6. */
     VXC_EXPIRY_ROWS_PER_ENTRY = 64,
+    /* Deadlines that a log entry examines for watched entries, which takes a few milliseconds. Part
+     * of state format 6. */
+    VXC_EXPIRY_SCAN_ROWS_PER_ENTRY = 16000,
     /* Bytes of memory beyond which the backlog is counted only on demand. That is 500,000 distinct
      * deadlines or 30,000 maps. */
     VXC_EXPIRY_COUNT_BYTES_MAX = 8 * VXC_MIB,

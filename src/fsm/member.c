@@ -377,8 +377,8 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     if (key.size > 0 && (key.data[0] == 't' || key.data[0] == 'f')) {
         return vxc_site_describe_row(key, body, json);
     }
-    if (key.size == 1 && key.data[0] == 'd') {
-        return VXC_ENOTFOUND; /* the position of the deadline sweep */
+    if (key.size == 1 && (key.data[0] == 'd' || key.data[0] == 'x')) {
+        return VXC_ENOTFOUND; /* positions in the deadlines */
     }
     if (key.size > 0 && key.data[0] != TAG) {
         return vxc_user_describe_row(key, body, json);

@@ -35,6 +35,7 @@
  *                  't' member(8)                   site
  *                  'f' epoch(8)                    a failover
  *                  'd'                             the last deadline that was swept
+ *                  'x'                             the expiry horizon, if it is behind the stamp
  *   events         namespace(8) index(8) ordinal(8)  membership and registration events
  *                  namespace(8)                    index of the last one that is no longer kept
  */
@@ -117,13 +118,15 @@ struct vxc_fsm {
 
     /* resident, not replicated */
     struct vxc_entry_progress entry;
-    uint64_t work_limit;     /* per call of apply or continue; 0 = none */
-    uint64_t work_end;       /* the value of vxc_fsm_work() at which this call pauses */
-    uint64_t extra_work;     /* units that the table does not count */
-    uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
-    uint64_t next_due_ms;    /* no deadline is due before this; in format 6, no lock wait */
-    uint64_t next_expiry_ms; /* format 6: no visible map entry expires before this */
-    uint64_t uncounted_ms;   /* format 6: nor any that `expired` does not include */
+    uint64_t work_limit;        /* per call of apply or continue; 0 = none */
+    uint64_t work_end;          /* the value of vxc_fsm_work() at which this call pauses */
+    uint64_t extra_work;        /* units that the table does not count */
+    uint64_t released_bytes;    /* see vxc_fsm_released_bytes() */
+    uint64_t next_due_ms;       /* no deadline is due before this; in format 6, no lock wait */
+    uint64_t next_expiry_ms;    /* format 6: no visible map entry expires before this */
+    uint64_t uncounted_ms;      /* format 6: nor any that `expired` does not include */
+    struct vxc_row_key horizon; /* the first deadline that is due but not expired, or empty */
+    bool is_counted_to_horizon; /* `expired` includes all before that deadline */
     uint64_t ttls_added, ttls_reaped; /* see struct vxc_expiry_stats */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
     struct vxc_error damage; /* first row met that no version of ours wrote; stops the node */

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "fsm/horizon.h"
 #include "fsm/objects/skip.h"
 
 enum { HEAD_SIZE_FIXED = 1 + 8 + 8 + 4 };
@@ -61,9 +62,11 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
                   element->value);
 }
 
-bool vxc_element_is_expired(const struct vxc_fsm *fsm, const struct vxc_element *element)
+bool vxc_element_is_expired(const struct vxc_fsm *fsm, struct vxc_slice row_key,
+                            const struct vxc_element *element)
 {
-    return element->expires_at_ms != 0 && element->expires_at_ms <= fsm->stamp_ms &&
+    return element->expires_at_ms != 0 &&
+           vxc_horizon_covers(fsm, element->expires_at_ms, row_key) &&
            fsm->format >= VXC_FORMAT_EXPIRY && !VXC_PLANTED(expired_entry_is_visible);
 }
 
@@ -96,7 +99,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_KEY_COLLISION);
         return false;
     }
-    place->expired = vxc_element_is_expired(fsm, &place->old);
+    place->expired = vxc_element_is_expired(fsm, vxc_row_key_slice(&place->key), &place->old);
     place->found = !place->expired;
     return true;
 }
@@ -169,7 +172,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
             vxc_fsm_damaged(fsm, db, "malformed element");
             break;
         }
-        if (vxc_element_is_expired(fsm, &element)) {
+        if (vxc_element_is_expired(fsm, key, &element)) {
             vxc_page_mark(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
             more = ++skipped >= VXC_SCAN_PAGE_ROWS_MAX && page.row_count > 0;
             continue;

@@ -116,7 +116,9 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     uint64_t size = entry_size(command->key, place->old.value);
 
-    notify(fsm, why, command, place);
+    if (why != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY) { /* else already announced */
+        notify(fsm, why, command, place);
+    }
     if (place->old.expires_at_ms != 0) {
         vxc_deadline_remove(fsm, place->old.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
                             vxc_row_key_slice(&place->key), size);
@@ -148,7 +150,7 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, result)) {
         return;
     }
-    if (place.expired) { /* its event precedes that of the write */
+    if (place.expired) {
         expire_entry(fsm, command, &place);
     }
     switch (command->op) {

@@ -488,18 +488,14 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     result->found = true;
 }
 
-/* Precedes a clear or destroy, and returns the number of visible elements. Watchers get the oldest
- * VXC_REAP_ROWS_PER_ENTRY pending expiries; the event of the command itself covers any others. */
+/* Precedes a clear or destroy, and returns the number of visible elements. */
 static uint64_t discard_expired(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     const struct vxc_object_header *header = &object->header;
     const uint64_t visible = vxc_object_visible(fsm, object->id, header).count;
 
     if (visible < header->count) {
-        const bool watched = vxc_watched(fsm, VXC_WATCH_MAP, header->namespace_id, header->name);
-
-        vxc_expired_discard(fsm, object->id, header->generation, VXC_REAP_ROWS_PER_ENTRY,
-                            watched ? vxc_map_entry_announce : NULL);
+        vxc_expired_discard(fsm, object->id, header->generation);
         fsm->stats.expired_rows_total += header->count - visible;
     }
     return visible;
@@ -515,10 +511,8 @@ void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
     result->found = true;
     result->number = (int64_t)discard_expired(fsm, object);
-    const bool has_event = result->number != 0 || object->header.count > VXC_REAP_ROWS_PER_ENTRY;
-
     vxc_object_clear(fsm, object);
-    if (has_event) {
+    if (result->number != 0) {
         vxc_object_notify(fsm, VXC_EVENT_CLEAR, kind, command, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
     }

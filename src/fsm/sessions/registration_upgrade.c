@@ -5,7 +5,7 @@
  * The migration to format 6 moves the deadlines of lock waits. */
 #include "fsm/sessions/format1.h"
 
-#include "fsm/deadline.h"
+#include "fsm/horizon.h"
 #include "fsm/memory.h"
 #include "fsm/task.h"
 
@@ -81,6 +81,7 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     }
     fsm->format = upgrade->format;
     if (moves_deadlines) {
+        vxc_horizon_create(fsm);
         vxc_deadlines_load(fsm);
     }
     fsm->meta_dirty = true;

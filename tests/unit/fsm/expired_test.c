@@ -172,26 +172,54 @@ static void an_expiry_is_sent_once_and_before_the_next_write(void **state)
     assert_int_equal(harness_replay(h, session, index), 0);
     assert_int_equal(h->event_count, 2 * 3);
     for (size_t i = 0; i < h->event_count; i++) {
-        assert_int_equal(h->events[i].type, i % 3 == 1 ? VXC_EVENT_PUT : VXC_EVENT_EXPIRE);
-        assert_slice_is(h->events[i].key, i % 3 == 2 ? "00000" : "00001");
+        assert_int_equal(h->events[i].type, i % 3 == 2 ? VXC_EVENT_PUT : VXC_EVENT_EXPIRE);
+        assert_slice_is(h->events[i].key, i % 3 == 0 ? "00000" : "00001");
     }
 }
 
-static void a_clear_sends_the_oldest_expiries_and_covers_the_rest(void **state)
+/* A cache that follows the events, such as the near cache of Vert.x, must agree with the reads. */
+static void an_entry_exists_until_its_event(void **state)
 {
+    enum { ROWS = 2 * VXC_REAP_ROWS_PER_ENTRY + 1 };
+    struct harness *h = *state;
+
+    fill(h, "m", ROWS);
+    (void)watch(h, open_session(h, "watcher"), VXC_WATCH_MAP, "m", NULL);
+    fixture_pass_time(&h->f, TTL_MS);
+    assert_int_equal(ask(h, VXC_OP_MAP_SIZE, NULL)->number, ROWS - h->event_count);
+    assert_int_equal(h->event_count, VXC_REAP_ROWS_PER_ENTRY);
+    for (int life = 0; life < 2; life++) {
+        assert_false(ask(h, VXC_OP_MAP_GET, "00999")->found);
+        assert_true(ask(h, VXC_OP_MAP_GET, "01000")->found);
+        assert_slice_is(fixture_item(harness_ask(h, scan_of("m"))->value, 0), "01000");
+        assert_int_equal(backlog(h), VXC_REAP_ROWS_PER_ENTRY);
+        assert_int_equal(vxc_fsm_next_deadline_ms(h->f.fsm), h->f.stamp_ms);
+        harness_restart(h);
+    }
+    remove_rows(h, VXC_REAP_ROWS_PER_ENTRY);
+    assert_int_equal(ask(h, VXC_OP_MAP_SIZE, NULL)->number, 1);
+    fixture_pass_time(&h->f, 0);
+    assert_int_equal(ask(h, VXC_OP_MAP_SIZE, NULL)->number, 0);
+    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "x"), 0);
+}
+
+static void a_clear_covers_only_the_entries_without_an_event(void **state)
+{
+    enum { SENT = 2 * VXC_REAP_ROWS_PER_ENTRY };
     struct harness *h = *state;
 
     (void)watch(h, open_session(h, "watcher"), VXC_WATCH_MAP, "m", NULL);
     for (unsigned more = 0; more <= 1; more++) {
-        fill(h, "m", VXC_REAP_ROWS_PER_ENTRY + more);
-        fixture_pass_time(&h->f, TTL_MS);
+        fill(h, "m", SENT + more);
         harness_forget(h);
+        fixture_pass_time(&h->f, TTL_MS);
         assert_int_equal(harness_run(h, fixture_command(VXC_OP_MAP_CLEAR, "m", NULL, NULL))->number,
-                         0);
-        remove_rows(h, VXC_REAP_ROWS_PER_ENTRY);
-        remove_rows(h, 1);
+                         more);
+        for (int batch = 0; batch < 3; batch++) {
+            remove_rows(h, VXC_REAP_ROWS_PER_ENTRY);
+        }
         assert_int_equal(count_rows(h, VXC_DB_DEADLINES, ""), 0);
-        assert_int_equal(h->event_count, VXC_REAP_ROWS_PER_ENTRY + more);
+        assert_int_equal(h->event_count, SENT + more);
         assert_int_equal(h->events[h->event_count - 1].type,
                          more ? VXC_EVENT_CLEAR : VXC_EVENT_EXPIRE);
     }
@@ -239,6 +267,8 @@ static void other_tenants_and_maps_do_not_queue_behind_them(void **state)
     fixture_pass_time(&h->f, TTL_MS);
     remove_rows(h, 10);
     assert_int_equal(h->event_count, 2);
+    assert_int_equal(backlog(h), 202 - 10);
+    assert_int_equal(put(h, 0, "m", 1, 0), 0); /* it would remove a remaining row */
     assert_int_equal(backlog(h), 202 - 10);
 }
 
@@ -307,9 +337,10 @@ static void the_migration_keeps_all_deadlines_and_lock_waits_overtake(void **sta
             harness_run(&h, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_EXPIRY})
                 ->found);
         h.f.flags = VXC_ENTRY_DEFERS_EXPIRY;
-        assert_false(ask(&h, VXC_OP_MAP_GET, "03999")->found);
+        assert_true(ask(&h, VXC_OP_MAP_GET, "03999")->found);
         assert_int_equal(h.event_count, 0);
         fixture_pass_time(&h.f, 0);
+        assert_false(ask(&h, VXC_OP_MAP_GET, "03999")->found);
         assert_int_equal(h.event_count, 1);
         assert_int_equal(h.events[0].type, VXC_EVENT_LOCK_TIMEOUT);
         harness_restart(&h);
@@ -333,7 +364,8 @@ int main(void)
         T(a_scan_passes_them_in_steps_and_sees_writes_meanwhile),
         T(abandoned_scans_do_not_block_others),
         T(an_expiry_is_sent_once_and_before_the_next_write),
-        T(a_clear_sends_the_oldest_expiries_and_covers_the_rest),
+        T(an_entry_exists_until_its_event),
+        T(a_clear_covers_only_the_entries_without_an_event),
         T(they_do_not_count_against_a_limit),
         T(other_tenants_and_maps_do_not_queue_behind_them),
         T(only_what_needs_the_count_waits_for_it),

@@ -1,0 +1,128 @@
+/* The horizon is normally the stamp. An entry must not disappear before its event, so if a log entry
+ * cannot send all events, the horizon stops at a deadline and the next log entry continues there.
+ * The row 'x' of `cluster` then has the key of that deadline. No other row is written. */
+#include "fsm/horizon.h"
+
+#include "fsm/expiry.h"
+#include "fsm/memory.h"
+#include "fsm/objects/object.h"
+
+static struct vxc_slice row_key(void)
+{
+    return vxc_slice_of_string("x");
+}
+
+static void copy_key(struct vxc_row_key *copy, struct vxc_slice key)
+{
+    memcpy(copy->data, key.data, key.size);
+    copy->size = (uint16_t)key.size;
+}
+
+void vxc_horizon_load(struct vxc_fsm *fsm)
+{
+    struct vxc_deadline deadline;
+    struct vxc_slice key;
+
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, row_key(), &key) != 0) {
+        return;
+    }
+    if (key.size > sizeof fsm->horizon.data || !vxc_deadline_decode(key, &deadline)) {
+        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
+        return;
+    }
+    copy_key(&fsm->horizon, key);
+    fsm->next_expiry_ms = deadline.due_ms;
+}
+
+bool vxc_horizon_covers(const struct vxc_fsm *fsm, uint64_t due_ms, struct vxc_slice row)
+{
+    struct vxc_deadline stop;
+
+    if (fsm->horizon.size == 0 || !vxc_deadline_decode(vxc_row_key_slice(&fsm->horizon), &stop)) {
+        return due_ms <= fsm->stamp_ms;
+    }
+    return due_ms != stop.due_ms ? due_ms < stop.due_ms : vxc_slice_compare(row, stop.row) < 0;
+}
+
+/* The latest map that was looked up; its deadlines are often adjacent. */
+struct recent_map {
+    uint64_t id;
+    uint64_t watched_generation; /* 0: it has no watch */
+};
+
+static bool is_watched(struct vxc_fsm *fsm, struct recent_map *map, struct vxc_slice row)
+{
+    struct vxc_object_header header;
+
+    if (map->id != vxc_load_be64(row.data)) {
+        *map = (struct recent_map){.id = vxc_load_be64(row.data)};
+        if (vxc_object_peek(fsm, VXC_WATCH_MAP, map->id, &header) &&
+            vxc_watched(fsm, VXC_WATCH_MAP, header.namespace_id, header.name)) {
+            map->watched_generation = header.generation;
+        }
+    }
+    return map->watched_generation == vxc_load_be64(row.data + VXC_ROW_OBJECT_ID_SIZE);
+}
+
+/* Moves the horizon past up to `rows` deadlines of the scan, and closes it. */
+static void pass(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows)
+{
+    const bool had_stopped = fsm->horizon.size != 0;
+    uint32_t events = VXC_REAP_ROWS_PER_ENTRY;
+    struct recent_map map = {0};
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body, watched;
+
+    fsm->next_expiry_ms = UINT64_MAX;
+    fsm->horizon.size = 0;
+    fsm->is_counted_to_horizon = false;
+    vxc_buffer_clear(&fsm->work);
+    while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
+        if (deadline.due_ms > fsm->stamp_ms || rows-- == 0 || events == 0) {
+            fsm->next_expiry_ms = deadline.due_ms;
+            if (deadline.due_ms <= fsm->stamp_ms) {
+                copy_key(&fsm->horizon, key);
+            }
+            break;
+        }
+        if (is_watched(fsm, &map, deadline.row)) {
+            vxc_must(vxc_buffer_put_bytes(&fsm->work, deadline.row));
+            events--;
+        }
+    }
+    vxc_table_scan_close(scan);
+    watched = vxc_buffer_slice(&fsm->work);
+    while (vxc_list_next(&watched, &key) == 0) {
+        vxc_map_entry_announce(fsm, key);
+    }
+    if (fsm->horizon.size != 0) {
+        vxc_table_put(fsm->table, VXC_DB_CLUSTER, row_key(), vxc_row_key_slice(&fsm->horizon),
+                      vxc_slice(NULL, 0));
+    } else if (had_stopped) {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, row_key());
+    }
+}
+
+void vxc_horizon_create(struct vxc_fsm *fsm)
+{
+    pass(fsm, vxc_deadlines_scan(fsm, 0), 0);
+}
+
+void vxc_horizon_advance(struct vxc_fsm *fsm)
+{
+    struct vxc_table_scan *scan;
+
+    if (fsm->horizon.size == 0 &&
+        (fsm->stamp_ms < fsm->next_expiry_ms || fsm->next_expiry_ms == UINT64_MAX)) {
+        return;
+    }
+    if (fsm->stats.watches == 0) {
+        scan = vxc_deadlines_scan(fsm, fsm->stamp_ms + 1);
+    } else if (fsm->horizon.size == 0) {
+        scan = vxc_deadlines_scan(fsm, fsm->next_expiry_ms);
+    } else {
+        scan = vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                                   vxc_row_key_slice(&fsm->horizon), false);
+    }
+    pass(fsm, scan, VXC_EXPIRY_SCAN_ROWS_PER_ENTRY);
+}
