@@ -1,5 +1,5 @@
-/* The horizon is normally the stamp. An entry must not disappear before its event, so if a log entry
- * cannot send all events, the horizon stops at a deadline and the next log entry continues there.
+/* The horizon is normally the stamp. An entry must not disappear before its event, so if a log
+ * entry cannot send all events, the horizon stops at a deadline and the next one continues there.
  * The row 'x' of `cluster` then has the key of that deadline. No other row is written. */
 #include "fsm/horizon.h"
 
