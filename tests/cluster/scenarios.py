@@ -294,10 +294,11 @@ def live_bytes(path):
 
 
 def file_digests(node):
-    """Leaves out the files that every start rewrites (docs/reference/format.md, Identity)."""
+    """Leaves out the files that every start rewrites (docs/reference/format.md, Identity and Clock)."""
+    rewritten = ("node", "clean", "spare", "clock", "lock", "lock.mdb")
     data = Path(node.disk.path, "data")
     return {str(path.relative_to(data)): hashlib.sha256(live_bytes(path)).hexdigest()
-            for path in data.rglob("*") if path.is_file() and path.name not in ("node", "clean", "lock", "lock.mdb")}
+            for path in data.rglob("*") if path.is_file() and path.name not in rewritten}
 
 
 def refuses_migrated_state(t, node):
