@@ -180,16 +180,17 @@ final class TlsLink implements Link {
         takeOpened(to);
         while (to.hasRemaining()) {
             SSLEngineResult result = open(to);
+            if (result.getStatus() == Status.BUFFER_OVERFLOW) { // also reported for an incomplete record
+                result = open(opened);
+                takeOpened(to);
+            }
             if (result.getStatus() == Status.BUFFER_UNDERFLOW) {
                 if (emptied || !fill()) {
                     break;
                 }
                 emptied = arrived.limit() < arrived.capacity();
             } else if (result.getStatus() == Status.BUFFER_OVERFLOW) {
-                if (open(opened).getStatus() != Status.OK) {
-                    throw new IOException("the server sent an oversized TLS record");
-                }
-                takeOpened(to);
+                throw new IOException("the server sent an oversized TLS record");
             } else if (result.getStatus() == Status.CLOSED) {
                 ended = true;
                 break;

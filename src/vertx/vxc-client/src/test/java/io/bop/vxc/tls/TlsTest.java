@@ -51,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Servers of the test's own, with certificates and without: whom a client trusts, and what it says of the others. */
 class TlsTest {
     private static final String SECRET = String.join("", Collections.nCopies(43, "s"));
+    private static final int VALUE_SIZE = 1 << 20;
 
     @TempDir
     static Path folder;
@@ -115,7 +116,7 @@ class TlsTest {
         return listen(authority.sockets(certificate), this::answer);
     }
 
-    /** Answers hello, and each counter with 5. */
+    /** Answers hello, each counter with 5, and each map key with a large value. */
     private void answer(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] head = new byte[8];
@@ -130,6 +131,8 @@ class TlsTest {
                         1L << 24, new byte[0], new byte[0], 1L, 1L, new byte[0], 1L);
             } else if (frame.kind == Kind.COUNTER_GET.number) {
                 send(socket, frame, Kind.NUMBER_REPLY, 1L, 5L, true);
+            } else if (frame.kind == Kind.MAP_GET.number) {
+                send(socket, frame, Kind.VALUE_REPLY, 1L, new byte[VALUE_SIZE]);
             }
         }
     }
@@ -415,6 +418,14 @@ class TlsTest {
         for (int size : new int[] {1, 2, 5, 100, 4099}) {
             assertEquals(5, ask(options(node(node)).transport(Pieces.transport(size))),
                     "pieces of " + size);
+        }
+    }
+
+    @Test
+    void anIncompleteRecordMayExceedTheInputBuffer() throws IOException {
+        try (VxcClient client = VxcClient.create(options(node(node)).transport(Pieces.transport(1000)))) {
+            assertEquals(VALUE_SIZE, Wait.of(client.map("m").get(new byte[1])).length);
+            assertEquals(1, tokens.size());
         }
     }
 
