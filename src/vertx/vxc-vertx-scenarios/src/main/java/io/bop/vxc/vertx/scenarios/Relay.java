@@ -79,7 +79,7 @@ final class Relay implements AutoCloseable {
             Message hello = frame.message();
             write(to, frame.flags, frame, new Message(kind, hello.number("version_min"), hello.number("version_max"),
                     0L, hello.bytes("client_name"), hello.bytes("namespace_name"), hello.bytes("token"),
-                    hello.number("max_staleness_ms")));
+                    hello.number("max_staleness_ms"), 0L, 0L));
         } else {
             write(to, bytes);
         }
