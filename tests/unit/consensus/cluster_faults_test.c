@@ -205,6 +205,11 @@ static void followers_with_full_logs_keep_their_primary(void **state)
     full_for_good[0] = c.worlds[another(&c, id)].log;
     full_for_good[1] = c.worlds[another(&c, another(&c, id))].log;
     assert_int_equal(world_put(&c.worlds[id], &open, "a", vxc_slice_of_string("1")), 0);
+    world_turn(&c.worlds[id], 0);
+    carry(&c, id, another(&c, id));
+    c.carried[VXC_PEER_ENGINE] = 0;
+    carry(&c, another(&c, id), id);
+    assert_true(c.carried[VXC_PEER_ENGINE] > 0); /* the failed append has a response */
     for (int heartbeat = 0; heartbeat < 40; heartbeat++) {
         for (uint64_t node = 1; node <= c.count; node++) {
             c.worlds[node].now_ns += 100 * 1000000ull;
