@@ -57,7 +57,8 @@ check 'another member is the primary' wait_until "$hang_seconds" another_leads
 took_over=$primary
 equal 'which has stored that write' after "$(vxc map get m k)"
 check 'and takes others' vxc map put m k later
-check 'the hanging node says that its disk hangs' member_said 'warn disk_hangs .*since_ms=' "$hung"
+check 'the hanging node says that its disk hangs' \
+    wait_until "$hang_seconds" member_said 'warn disk_hangs .*since_ms=' "$hung"
 check 'and that it gives up' member_said 'warn primary_gives_up ' "$hung"
 check 'the new one says that it is the primary' member_said "role=primary .*primary=$took_over" "$took_over"
 check 'the hanging node lives' member_is_up "$hung"

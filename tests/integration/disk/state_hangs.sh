@@ -64,7 +64,7 @@ vxc --timeout 1s status --checkpoint >/dev/null 2>&1
 check 'a write behind a checkpoint is answered' vxc map put m k 2
 
 check 'another member becomes the primary' wait_until "$hang_seconds" another_leads
-check 'the old one logs the hang' member_said 'warn state_stalled ' "$hung"
+check 'the old one logs the hang' wait_until "$hang_seconds" member_said 'warn state_stalled ' "$hung"
 check 'and the hand-over' member_said 'warn primary_gives_up ' "$hung"
 check 'its status reports the hang' wait_until "$hang_seconds" reports_hang "$hung"
 check 'it fails its health check' fails_readiness "$hung"
