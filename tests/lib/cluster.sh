@@ -132,19 +132,21 @@ members_agree() {
 }
 
 # Do all members that are up have the same state in LMDB, at the same entry?
+# They are asked concurrently, because a TTL advances the index at least every 2 s.
 members_digests_agree() {
-    local id all=''
-    for id in "${!member_pids[@]}"; do
+    local id
+    member_digests=$(for id in "${!member_pids[@]}"; do
         member_is_up "$id" || continue
-        all+=$(member_value "$id" digest_index):$(member_value "$id" state_digest)$'\n'
-    done
-    [ "$(sort -u <<<"$all" | grep -c .)" -eq 1 ] && ! grep -q '^:' <<<"$all"
+        echo "at $(member_value "$id" 'digest_index, .state_digest' | paste -sd :)" &
+    done)
+    [[ $(sort -u <<<"$member_digests") =~ ^at\ [[:alnum:]]+:[[:alnum:]]+$ ]]
 }
 
 # members_are_alike NAME: two checks.
 members_are_alike() {
     check "$1: all members have applied the same" wait_until "$hang_seconds" members_agree
     check "$1: all members have the same digest" wait_until "$hang_seconds" members_digests_agree
+    echo "# index:digest ${member_digests//$'\n'/ }"
 }
 
 # Another member than the ones given.
