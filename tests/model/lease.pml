@@ -18,15 +18,18 @@
 #define CONNECTIONS  3 /* each is used once, in order */
 #define NONE         255
 
-mtype = { CURRENT, PARKED, CLOSED, IDLE, REQUEST, RECEIVED, RESPONSE, ASKED, CONFIRMED };
+mtype = { CURRENT, PARKED, CLOSED, IDLE, HELLO, HELLO_REPLY, REQUEST, RECEIVED, RESPONSE, ASKED,
+          CONFIRMED };
 
-/* Connections. The first request on each one is a resume, and the others are pings. */
+/* Connections. Each carries a hello, a resume, and then pings. A follower's reply to a hello changes
+ * no state, so a connection that is kept during an election is one whose hello is answered later. */
 mtype socket[CONNECTIONS]; /* the client's end */
 mtype message[CONNECTIONS] = IDLE;
 bool is_open[CONNECTIONS];    /* the server's end */
 bool is_resumed[CONNECTIONS];
-byte used = 1;
-byte first_of_term;           /* earlier connections lead to a deposed primary */
+byte serial[CONNECTIONS];     /* the order of the first hellos that a primary answered */
+byte used = 1, next_serial = 1;
+byte first_of_term;           /* connections with a lower serial lead to a deposed primary */
 
 /* The client. Timers count down. */
 byte client_lease = TIMEOUT_SAFE, client_grace = NONE, backoff;
@@ -47,7 +50,7 @@ byte stall, loss;
 bool backlog, had_outage;
 
 #define latest        (used - 1)
-#define is_deposed(c) (c < first_of_term)
+#define is_deposed(c) (serial[c] < first_of_term)
 #define believes      (client_lease > 0 && client_grace > 0)
 #define is_silent     ((BACKLOG -> silence : request_age) >= SILENCE)
 
@@ -81,10 +84,20 @@ inline renew_on_client(c, age) {
     i = 0
 }
 
+inline assign_serial(c) {
+    serial[c] = next_serial;
+    next_serial++
+}
+
 inline respond(c) {
+    /* A second hello, with the credentials, is sent together with the resume. */
+    if
+    :: DATED_BY_ANY_HELLO && !is_resumed[c] && !is_deposed(c) -> assign_serial(c)
+    :: else
+    fi;
     if
     :: is_resumed[c] && (!is_deposed(c) || PONG_WITHOUT_QUORUM) -> message[c] = RESPONSE
-    :: !is_resumed[c] && !is_deposed(c) && (c > bound || STALE_RESUME_ACCEPTED) ->
+    :: !is_resumed[c] && !is_deposed(c) && (serial[c] > serial[bound] || STALE_RESUME_ACCEPTED) ->
         is_resumed[c] = true;
         bound = c;
         server_lease = TIMEOUT;
@@ -121,9 +134,14 @@ end:
                 client_closes(c) }
     :: d_step { c == used && socket[latest] != CURRENT && backoff == 0 && loss == 0 ->
                 used++; socket[c] = CURRENT; is_open[c] = true; forget_renewal();
+                message[c] = HELLO; request_age = 0 }
+    :: d_step { socket[c] == CURRENT && message[c] == HELLO_REPLY && loss == 0 ->
                 message[c] = REQUEST; request_age = 0 }
 
     /* The server. */
+    :: d_step { is_open[c] && message[c] == HELLO && loss == 0 ->
+                assign_serial(c);
+                message[c] = (RESUME_BEFORE_HELLO_REPLY -> REQUEST : HELLO_REPLY) }
     :: d_step { is_open[c] && message[c] == REQUEST && loss == 0 ->
                 message[c] = RECEIVED;
                 server_lease = (c == bound && !is_deposed(c) -> TIMEOUT : server_lease) }
@@ -206,8 +224,11 @@ end:
 #else
     :: d_step { tick() }
     /* An election. */
-    :: d_step { first_of_term < used ->
-                first_of_term = used; server_lease = TIMEOUT; server_grace = NONE }
+    :: d_step { first_of_term < next_serial ->
+                first_of_term = next_serial; server_lease = TIMEOUT; server_grace = NONE }
+    /* The resume of another session postpones the expiry of an inherited one. */
+    :: d_step { is_deposed(bound) && (server_lease < TIMEOUT / 2 || POSTPONEMENT_REPLACES_LEASE) ->
+                server_lease = TIMEOUT / 2 }
 #endif
     od
 }
