@@ -190,8 +190,7 @@ bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
     const bool found = vxc_table_scan_next(scan, &key, &body);
 
     if (found) {
-        memcpy(waiter->data, key.data, key.size);
-        waiter->size = (uint16_t)key.size;
+        vxc_row_key_set(waiter, key);
         if (vxc_waiter_decode(key, body, &decoded) != 0) {
             vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed waiter");
         }
@@ -299,14 +298,12 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
 
     if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position, &body) == 0 && body.size != 0 &&
         body.size <= sizeof from.data) {
-        memcpy(from.data, body.data, body.size);
-        from.size = (uint16_t)body.size;
+        vxc_row_key_set(&from, body);
     }
     scan = vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
                                vxc_row_key_slice(&from), from.size != 0);
     for (; count > 0 && vxc_table_scan_next(scan, &key, &body); count--) {
-        memcpy(last.data, key.data, key.size);
-        last.size = (uint16_t)key.size;
+        vxc_row_key_set(&last, key);
         if (vxc_deadline_decode(vxc_row_key_slice(&last), &deadline) &&
             deadline.kind == VXC_DEADLINE_MAP_ENTRY &&
             !vxc_map_entry_is_current(fsm, deadline.row)) {

@@ -261,8 +261,7 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
             break;
         }
         count_row(fsm, &deadline, body);
-        memcpy(last->data, key.data, key.size);
-        last->size = (uint16_t)key.size;
+        vxc_row_key_set(last, key);
     } while (vxc_fsm_work(fsm) - begun < work);
     vxc_table_scan_close(scan);
 }

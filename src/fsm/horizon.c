@@ -12,12 +12,6 @@ static struct vxc_slice row_key(void)
     return vxc_slice_of_string("x");
 }
 
-static void copy_key(struct vxc_row_key *copy, struct vxc_slice key)
-{
-    memcpy(copy->data, key.data, key.size);
-    copy->size = (uint16_t)key.size;
-}
-
 void vxc_horizon_load(struct vxc_fsm *fsm)
 {
     struct vxc_deadline deadline;
@@ -30,7 +24,7 @@ void vxc_horizon_load(struct vxc_fsm *fsm)
         vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
         return;
     }
-    copy_key(&fsm->horizon, key);
+    vxc_row_key_set(&fsm->horizon, key);
     fsm->next_expiry_ms = deadline.due_ms;
 }
 
@@ -81,7 +75,7 @@ static void pass(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows
         if (deadline.due_ms > fsm->stamp_ms || rows-- == 0 || events == 0) {
             fsm->next_expiry_ms = deadline.due_ms;
             if (deadline.due_ms <= fsm->stamp_ms) {
-                copy_key(&fsm->horizon, key);
+                vxc_row_key_set(&fsm->horizon, key);
             }
             break;
         }

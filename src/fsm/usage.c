@@ -59,8 +59,7 @@ bool vxc_usage_scan_step(struct vxc_fsm *fsm, struct vxc_usage_scan *scan)
             break;
         }
         scan->bytes += (uint64_t)bytes;
-        memcpy(last.data, key.data, key.size);
-        last.size = (uint16_t)key.size;
+        vxc_row_key_set(&last, key);
     }
     vxc_table_scan_close(rows);
     scan->last = last;

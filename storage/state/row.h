@@ -17,6 +17,7 @@
 #include "base/limits.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 /* The named databases. Order = order within a commit and in dumps, and the number that seeds the
  * checksums of their rows: a new one goes to the end. At most VXC_LMDB_DATABASES_MAX. */
@@ -66,6 +67,13 @@ struct vxc_row_key {
 static inline struct vxc_slice vxc_row_key_slice(const struct vxc_row_key *key)
 {
     return vxc_slice(key->data, key->size);
+}
+
+/* Copies an encoded key of at most VXC_ROW_KEY_SIZE_MAX bytes. Does not set `hashed`. */
+static inline void vxc_row_key_set(struct vxc_row_key *key, struct vxc_slice encoded)
+{
+    memcpy(key->data, encoded.data, encoded.size);
+    key->size = (uint16_t)encoded.size;
 }
 
 /* Begins a key with nothing, appends big-endian words, then at most one user key or name. */

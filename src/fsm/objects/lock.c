@@ -546,8 +546,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
     struct vxc_lock lock;
 
     vxc_row_key_begin(&lock.key);
-    memcpy(lock.key.data, key.data, key.size);
-    lock.key.size = (uint16_t)key.size;
+    vxc_row_key_set(&lock.key, key);
     if (!vxc_lock_load_row(fsm, &lock) || lock.holder != session) {
         vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a session lists a lock that it does not hold");
         return;

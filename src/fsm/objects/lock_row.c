@@ -111,8 +111,7 @@ int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_wa
         return VXC_ECORRUPT;
     }
     vxc_row_key_begin(&waiter->lock_key);
-    memcpy(waiter->lock_key.data, lock.data, lock.size);
-    waiter->lock_key.size = (uint16_t)lock.size;
+    vxc_row_key_set(&waiter->lock_key, lock);
     return 0;
 }
 

@@ -250,8 +250,7 @@ static bool locate_row(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc
     if (place->object == NULL || !read_entry(fsm, row_key, &place->old)) {
         return false;
     }
-    memcpy(place->key.data, row_key.data, row_key.size);
-    place->key.size = (uint16_t)row_key.size;
+    vxc_row_key_set(&place->key, row_key);
     place->found = true;
     *command = (struct vxc_command){.op = VXC_OP_MAP_REMOVE,
                                     .namespace_id = place->object->header.namespace_id,

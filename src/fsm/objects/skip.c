@@ -91,8 +91,7 @@ static bool pass_expired(const struct vxc_fsm *fsm, struct vxc_table_scan *scan,
     while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
            vxc_element_decode(key, VXC_ROW_ELEMENT_KEY_MIN, body, &element) == 0 &&
            vxc_element_is_expired(fsm, key, &element)) {
-        memcpy(last->data, key.data, key.size);
-        last->size = (uint16_t)key.size;
+        vxc_row_key_set(last, key);
         rows--;
     }
     vxc_table_scan_close(scan);

@@ -257,8 +257,7 @@ void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice 
     size_t kept = 0;
     size_t had;
 
-    memcpy(address.key.data, key.data, key.size);
-    address.key.size = (uint16_t)key.size;
+    vxc_row_key_set(&address.key, key);
     vxc_address_load_row(fsm, &address);
     had = vxc_address_count_of(&address, session);
     if (had == 0) {

@@ -30,8 +30,7 @@ static bool open_next_list(struct vxc_fsm *fsm, struct upgrade *upgrade)
     const bool found = vxc_table_scan_next(scan, &key, &body);
 
     if (found) {
-        memcpy(list->key.data, key.data, key.size);
-        list->key.size = (uint16_t)key.size;
+        vxc_row_key_set(&list->key, key);
     }
     vxc_table_scan_close(scan);
     if (found) {

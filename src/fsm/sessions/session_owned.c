@@ -156,8 +156,7 @@ static void copy_batch(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor)
         vxc_must(vxc_buffer_put_u16(&cursor->keys, (uint16_t)(key.size - VXC_OWNED_HEAD_SIZE)));
         vxc_must(vxc_buffer_append(&cursor->keys, key.data + VXC_OWNED_HEAD_SIZE,
                                    key.size - VXC_OWNED_HEAD_SIZE));
-        memcpy(cursor->last.data, key.data, key.size);
-        cursor->last.size = (uint16_t)key.size;
+        vxc_row_key_set(&cursor->last, key);
         cursor->more = cursor->keys.size >= OWNED_BATCH_SIZE;
     }
     vxc_table_scan_close(scan);
