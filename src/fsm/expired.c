@@ -425,7 +425,7 @@ static void divide(struct plan *plan, struct group *group, uint64_t rows,
                    void (*take)(struct plan *plan, struct group *child, uint64_t rows))
 {
     const uint64_t served = vxc_min_u64(group->child_count, rows);
-    const uint64_t share = served == 0 || VXC_PLANTED(expiry_in_one_queue) ? 0 : rows / served;
+    const uint64_t share = VXC_PLANTED(expiry_in_one_queue) ? 0 : rows / vxc_max_u64(served, 1);
     struct group *child = TAILQ_FIRST(&group->children);
     uint64_t spare = rows;
 
