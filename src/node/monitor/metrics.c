@@ -39,6 +39,8 @@ static const struct metric metrics[] = {
      "quota_refusals_total", 1},
     {"disk_slow_seconds", "gauge", "How long the disk has been slow or unresponsive.", NULL,
      "flush_slow_ms", 1e-3},
+    {"impaired_seconds", "gauge", "How long the node has been unfit to be the primary.", NULL,
+     "impaired_ms", 1e-3},
     {"log_bytes", "gauge", "Size of the Raft log files.", "log", "bytes", 1},
     {"log_retained_bytes", "gauge", "Raft log that is kept only for standbys in other sites.",
      "wan", "log_retained_bytes", 1},

@@ -16,6 +16,7 @@
 static const char everything[] =
     "{\"role\":\"primary\",\"node_id\":1,\"primary_id\":1,\"version\":\"1.0\",\"last_index\":50,"
     "\"certificate_until\":\"2036-12-21T04:18:07Z\",\"no_space\":true,\"flush_slow_ms\":1500,"
+    "\"impaired_ms\":2500,"
     "\"members\":[{\"id\":1,\"role\":\"primary\",\"voter\":true,\"silent_ms\":null},"
     "{\"id\":2,\"role\":\"backup\",\"voter\":true,\"match_index\":48,\"silent_ms\":250},"
     "{\"id\":3,\"role\":\"unreachable\",\"voter\":true,\"match_index\":7,\"silent_ms\":90000}],"
@@ -89,6 +90,7 @@ static void numbers_have_the_units_of_their_names(void **state)
     has(text, "\nvxc_loop_delay_seconds 0.250000\n");
     has(text, "\nvxc_disk_full 1\n");
     has(text, "\nvxc_disk_slow_seconds 1.5\n");
+    has(text, "\nvxc_impaired_seconds 2.5\n");
     has(text, "\nvxc_certificate_expiry_timestamp_seconds 2113445887\n");
     has(text, "\nvxc_backup_last_timestamp_seconds 1798085435.89\n");
     has(text, "\nvxc_backup_interval_seconds 3600\n");
