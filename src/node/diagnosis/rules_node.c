@@ -127,7 +127,9 @@ static bool set_disk_trouble(const struct vxc_subject *s, struct vxc_finding *f,
 static bool disk_full(const struct vxc_subject *s, struct vxc_finding *f)
 {
     return s->status->no_space && set_disk_trouble(s, f, "no space") &&
-           SET(f->cause, "the disk is full: writes that need disk space are rejected");
+           SET(f->cause, "the disk is full: %s",
+               s->status->is_primary ? "writes that need disk space are rejected"
+                                     : "this member cannot store new data");
 }
 
 /* The node also notices failures between two polls, such as a vote that it could not store. */
