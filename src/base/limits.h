@@ -452,6 +452,10 @@
  * client */
 #define VXC_NODE_CALL_MS 5000u
 
+/* ---- vxc watch ---- */
+/* Bytes queued for a slow reader of standard output: about 200,000 small events. */
+#define VXC_WATCH_OUTPUT_BYTES_MAX (16u * VXC_MIB)
+
 /* ---- commands that run under a lock (vxc lock run) ---- */
 #define VXC_LOCK_KILL_MS     5000u  /* from SIGTERM to SIGKILL when lock or command are gone */
 #define VXC_LOCK_PATIENCE_MS 10000u /* the same when vxc is told to end: work is cleaned up first */

@@ -137,6 +137,21 @@ watch_into() { # FILE WATCH…
     grep -q '"value":"1"' events
 }
 
+@test "watch: keeps its session while the reader of its output pauses" {
+    mkfifo gate
+    (vxc watch map paused --lease 3s --count 4001 2>events.err | (read -r _ <gate && cat >events)) 3>&- &
+    pipeline=$!
+    cli_wait_until grep -qs watching events.err
+    # Just below the 16 MiB that it queues.
+    seq -f "{\"key\":\"k%g\",\"value\":\"$(printf '%04096d' 0)\"}" 4000 | vxc map import paused -
+    vxc map put paused-timer k v --ttl 5s
+    cli_wait_until sh -c '! vxc map get paused-timer k >/dev/null'
+    vxc map put paused last v
+    echo >gate
+    wait "$pipeline"
+    [ "$(jq -r .key events)" = "$(seq -f 'k%g' 4000 && echo last)" ]
+}
+
 @test "node join, list, get; watch members; 143 on SIGTERM" {
     watch_into events members --count 2
     vxc node join n1 --info 'host a' 2>join.err 3>&- &

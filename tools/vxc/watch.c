@@ -1,6 +1,8 @@
 /* watch: events as JSON lines, one object per event. */
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/limits.h"
+#include "base/order.h"
 
 #include "client/payload.h"
 
@@ -9,6 +11,8 @@
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -20,10 +24,14 @@ struct watcher {
     uint64_t alone_since_ms;      /* 0 = a server is there */
     char why[VXC_ERROR_TEXT_MAX]; /* none is */
     bool told;                    /* so */
-    struct vxc_buffer line;
+    struct vxc_buffer output;
+    size_t written; /* bytes of it */
 };
 
-enum { ABSENCE_MS = 2000 }; /* a new primary is there sooner */
+enum {
+    ABSENCE_MS = 2000,   /* a new primary is there sooner */
+    OUTPUT_WAIT_MS = 20, /* for standard output, between two turns of the client */
+};
 
 static const struct {
     const char *name;
@@ -78,14 +86,14 @@ static const char *event_name(int type)
 /* Out of memory shows when the line is written: it is then empty. */
 static void put(struct watcher *w, const char *text)
 {
-    (void)vxc_buffer_append(&w->line, text, strlen(text));
+    (void)vxc_buffer_append(&w->output, text, strlen(text));
 }
 
 static void put_bytes(struct watcher *w, const char *name, struct vxc_bytes bytes)
 {
     if (bytes.data != NULL) {
         put(w, ",");
-        (void)vxc_text_json_member(&w->line, name, vxc_slice_of(bytes));
+        (void)vxc_text_json_member(&w->output, name, vxc_slice_of(bytes));
     }
 }
 
@@ -106,7 +114,7 @@ static void put_view(struct watcher *w, const char *name, struct vxc_rows view, 
     put(w, "\":[");
     while (vxc_rows_next(&view, &first, &second)) {
         put(w, comma ? ",{" : "{");
-        (void)vxc_text_json_member(&w->line, "node", vxc_slice_of(first));
+        (void)vxc_text_json_member(&w->output, "node", vxc_slice_of(first));
         if (pairs) {
             put_bytes(w, "data", second);
         }
@@ -179,10 +187,54 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     if ((notice->watched == 0 && notice->type != VXC_NOTICE_RESYNC) || w->seen == w->count_max) {
         return;
     }
-    vxc_buffer_clear(&w->line);
     put_event(w, notice);
-    vxc_out_plain(&w->cli->out, vxc_buffer_slice(&w->line));
     w->seen += notice->type != VXC_NOTICE_RESYNC;
+}
+
+/* ---- standard output ---- */
+
+static size_t unwritten(const struct watcher *w)
+{
+    return w->output.size - w->written;
+}
+
+static void write_output(struct watcher *w, size_t size)
+{
+    if (size == 0) {
+        return;
+    }
+    vxc_out_plain(&w->cli->out, vxc_slice(w->output.data + w->written, size));
+    vxc_out_flush_stdout();
+    w->written += size;
+    if (w->written >= unwritten(w)) {
+        memmove(w->output.data, w->output.data + w->written, unwritten(w));
+        w->output.size -= w->written;
+        w->written = 0;
+    }
+}
+
+/* A blocked write would stop the renewal of the session, so output for a slow reader is queued.
+ * Above the limit the write blocks, which slows the server down instead. */
+static void offer_output(struct watcher *w)
+{
+    struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
+    const uint64_t until_ms = vxc_clock_now_ms() + OUTPUT_WAIT_MS;
+
+    while (
+        unwritten(w) > VXC_WATCH_OUTPUT_BYTES_MAX ||
+        (unwritten(w) > 0 && vxc_clock_now_ms() <= until_ms && poll(&out, 1, OUTPUT_WAIT_MS) > 0)) {
+        write_output(w, vxc_min_u64(unwritten(w), PIPE_BUF));
+    }
+}
+
+/* After a signal, only the current line is worth waiting for. */
+static void finish_line(struct watcher *w)
+{
+    size_t size = 0;
+
+    while (size < unwritten(w) && w->output.data[w->written + size++] != '\n') {
+    }
+    write_output(w, size);
 }
 
 /* ---- the command ---- */
@@ -252,20 +304,24 @@ static int watch(struct watcher *w, int signals)
 {
     struct signalfd_siginfo info;
 
-    while (w->seen < w->count_max && !w->lost) {
-        (void)fflush(stdout); /* a failed write is seen below */
+    while ((w->seen < w->count_max && !w->lost) || unwritten(w) > 0) {
+        const int64_t wait_ms = tell_absence(w);
+        const bool has_signal = vxc_cli_poll(w->cli, signals, unwritten(w) > 0 ? 0 : wait_ms);
+
+        offer_output(w);
         if (ferror(stdout)) {
             return VXC_EXIT_DONE; /* who reads has enough; finish tells */
         }
-        if (vxc_cli_poll(w->cli, signals, tell_absence(w)) &&
-            read(signals, &info, sizeof info) > 0) {
+        if (has_signal && read(signals, &info, sizeof info) > 0) {
+            finish_line(w);
             return VXC_EXIT_SIGNAL + (int)info.ssi_signo;
         }
     }
-    return w->lost ? vxc_cli_fail_code(w->cli, VXC_ESESSION,
-                                       "the session has expired or was closed, so later events are "
-                                       "not delivered; restart the watch")
-                   : VXC_EXIT_DONE;
+    return w->seen < w->count_max
+               ? vxc_cli_fail_code(w->cli, VXC_ESESSION,
+                                   "the session has expired or was closed, so later events are "
+                                   "not delivered; restart the watch")
+               : VXC_EXIT_DONE;
 }
 
 static int run_watch(struct vxc_cli *cli)
@@ -306,7 +362,7 @@ static int run_watch(struct vxc_cli *cli)
         cli->on_notice = NULL;
         (void)vxc_client_session_close(cli->client); /* else its lease ends it */
     }
-    vxc_buffer_free(&w.line);
+    vxc_buffer_free(&w.output);
     return rv;
 }
 
