@@ -591,6 +591,9 @@
 #define VXC_HANDOVER_HOLD_MS_MIN 15000u
 #define VXC_HANDOVER_HOLD_MS_MAX 600000u
 #define VXC_HANDOVER_QUIET_TIMES 8u
+/* Times by which the election timeout grows while elections fail. With the default timeout, that
+ * covers a candidate and a voter whose disks each take 2 s, the time after which a disk hangs. */
+#define VXC_ELECTION_EXTENSION_MAX 8u
 /* Clients that must fail to reach the primary before its role moves: one may be misconfigured. */
 #define VXC_STRANDED_CLIENTS_MIN 2u
 /* Bytes per second at which a large value must reach a quorum: a minute for the largest. */

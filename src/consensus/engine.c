@@ -72,9 +72,19 @@ static void emit_install(struct vxc_engine *engine, const struct raft_update *up
                             });
 }
 
+static void forget_leader(struct raft *raft)
+{
+    raft_free(raft->follower_state.current_leader.address);
+    raft->follower_state.current_leader.address = NULL;
+    raft->follower_state.current_leader.id = 0;
+}
+
 int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_event *event,
                     struct vxc_slice configuration)
 {
+    const bool is_vote_request =
+        event->type == RAFT_RECEIVE && event->receive.message->type == RAFT_REQUEST_VOTE;
+    const uint64_t term = vxc_engine_term(engine);
     struct raft_update update = {0};
     int rv;
 
@@ -93,6 +103,11 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
                   ", last index %" PRIu64 "); stopping to protect the data",
                   engine->options.node_id, event_names[event->type], raft_strerror(rv),
                   vxc_engine_term(engine), vxc_engine_last_index(engine));
+    }
+    /* G16: a follower that votes in a transfer would name the former leader in the new term. */
+    if (is_vote_request && vxc_engine_term(engine) > term &&
+        !VXC_PLANTED(g16_leader_outlives_term)) {
+        forget_leader(&engine->raft);
     }
     if (flagged(&update, RAFT_UPDATE_CURRENT_TERM) || flagged(&update, RAFT_UPDATE_VOTED_FOR)) {
         (void)engine->options.store_vote(engine->options.data, raft_current_term(&engine->raft),
@@ -484,13 +499,6 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
     (void)step(engine, now_ms, &event);
 }
 
-static void forget_leader(struct raft *raft)
-{
-    raft_free(raft->follower_state.current_leader.address);
-    raft->follower_state.current_leader.address = NULL;
-    raft->follower_state.current_leader.id = 0;
-}
-
 /* When this voter stands for election after the leader's end. All others notice it as well, and two
  * that stand at once take the votes from each other and lose a whole election timeout. So each has
  * a turn of its own within one heartbeat, in the order of the ids that follow the leader's; the
@@ -538,6 +546,17 @@ void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms)
 {
     if (engine->raft.state == RAFT_FOLLOWER) {
         time_out_in(engine, now_ms, 0);
+    }
+}
+
+void vxc_engine_extend_election_timeout(struct vxc_engine *engine, uint64_t timeout_ms)
+{
+    const uint64_t configured_ms = engine->options.election_timeout_ms;
+    const uint64_t extension_ms = timeout_ms > configured_ms ? timeout_ms - configured_ms : 0;
+
+    if (extension_ms != engine->extension_ms) { /* libraft draws a new random timeout each time */
+        engine->extension_ms = extension_ms;
+        raft_set_election_timeout(&engine->raft, (unsigned)(configured_ms + extension_ms));
     }
 }
 

@@ -2,7 +2,7 @@
  *
  * raft_step is a pure state machine: events go in, updates come out. This module is the only one
  * that sees raft.h. It gives every event a time that never goes back, carries the updates out
- * through the hooks below, and keeps the guards G1–G15 against bugs of that version (README.md).
+ * through the hooks below, and keeps the guards G1–G16 against bugs of that version (README.md).
  *
  * After each event the hooks run in the one order that is safe:
  *
@@ -198,6 +198,10 @@ bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms);
 
 /* A follower starts an election at its next timeout event, which is due at once. */
 void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms);
+
+/* Replaces the election timeout, also for a timer that is running. A value below the configured
+ * timeout restores that. May be called from store_vote. */
+void vxc_engine_extend_election_timeout(struct vxc_engine *engine, uint64_t timeout_ms);
 
 /* Whether this is a candidate that has passed or skipped the pre-vote. */
 bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine);

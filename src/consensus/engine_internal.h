@@ -76,6 +76,7 @@ struct vxc_engine {
     uint64_t confirmed_term; /* an own entry of this term was applied (G4) */
     bool requested_votes;    /* the last vote request was not a pre-vote (G15) */
     bool yielded;            /* it has since granted a pre-vote to a lower id */
+    uint64_t extension_ms;   /* of the election timeout */
     bool installing;
     struct raft_snapshot_metadata image; /* while installing */
     uint64_t heir_id; /* who is to be told to take over once it has all of the log; 0 = nobody */

@@ -38,9 +38,11 @@ int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
     const struct vxc_vote vote = {.term = term, .voted_for = voted_for};
     const uint64_t begun_ms = vxc_replica_now_ms(replica);
     const int rv = vxc_vote_store(replica->options.vote, &vote);
+    const uint64_t duration_ms = vxc_replica_now_ms(replica) - begun_ms;
 
-    vxc_replica_stood_still(replica, vxc_replica_now_ms(replica) - begun_ms);
+    vxc_replica_stood_still(replica, duration_ms);
     if (rv == 0) {
+        vxc_replica_on_vote_stored(replica, term, duration_ms);
         replica->vote = vote;
         replica->vote_retry_ms = replica->later_leader = 0;
     } else {
@@ -206,19 +208,6 @@ static bool progress(struct vxc_replica *replica)
     vxc_replica_observe(replica);
     vxc_replica_get_ready(replica);
     return more;
-}
-
-static void time_out(struct vxc_replica *replica, uint64_t time_ms)
-{
-    /* G15: the candidate would raise the term at every timeout, even if it cannot win. That resets
-     * the timers of members that can, and deposes a primary. A new engine uses the pre-vote. */
-    if (vxc_engine_is_past_pre_vote(replica->engine) && !VXC_PLANTED(g15_pre_vote_skipped)) {
-        vxc_replica_restart_engine(replica);
-        vxc_engine_campaign(replica->engine, time_ms);
-    }
-    if (!vxc_replica_abstains(replica, time_ms)) {
-        vxc_engine_timeout(replica->engine, time_ms);
-    }
 }
 
 /* Has more become durable than the engine knows? A compaction polls the log too. */
@@ -400,8 +389,11 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         wait_ms = 0;
     }
     if (time_ms >= vxc_engine_timeout_ms(replica->engine)) {
-        time_out(replica, time_ms);
+        vxc_replica_time_out(replica, time_ms);
         wait_ms = progress(replica) ? 0 : wait_ms;
+    }
+    if (replica->leader != 0) {
+        vxc_replica_on_primary_known(replica);
     }
     vxc_replica_keep_topology(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_expire(replica, time_ms));

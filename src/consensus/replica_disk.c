@@ -19,8 +19,11 @@ void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
     vxc_disk_watch_init(&replica->state_watch, vxc_max_u64(VXC_STATE_STALL_MS_MIN, patience_ms));
 }
 
-void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duration_ms)
+void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
 {
+    if (duration_ms >= vxc_replica_slow_ms(replica)) {
+        replica->fitness.slow_vote_until_ms = vxc_replica_now_ms(replica) + VXC_DELAY_PEAK_MS;
+    }
     if (duration_ms >= replica->disk.patience_ms) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
                          "for_ms=%" PRIu64 "; this node was blocked while writing its vote to disk",

@@ -28,6 +28,7 @@ void vxc_replica_note_clients(struct vxc_replica *replica, uint32_t served, uint
 {
     replica->fitness.served = served;
     replica->fitness.stranded = stranded;
+    replica->fitness.stranded_term = replica->term;
 }
 
 void vxc_replica_note_shutdown(struct vxc_replica *replica)
@@ -98,6 +99,7 @@ static bool has_slow_log(const struct vxc_replica *replica)
     const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE);
 
     return replica->disk.hangs ||
+           replica->fitness.updated_ms < replica->fitness.slow_vote_until_ms ||
            vxc_delay_current_ms(&replica->fitness.log) * (is_throttled ? THROTTLED_DIVISOR : 1) >=
                vxc_replica_slow_ms(replica);
 }
@@ -197,7 +199,7 @@ struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica)
         .log_ms = saturate(vxc_delay_peak_ms(&f->log)),
         .apply_ms = saturate(vxc_delay_peak_ms(&f->apply)),
         .commit_ms = saturate(vxc_replica_commit_ms(replica)),
-        .stranded = f->stranded,
+        .stranded = f->stranded_term == replica->term ? f->stranded : 0,
         .impairment = f->impairment,
         .resigned_for = vxc_replica_resigned_for(replica),
     };

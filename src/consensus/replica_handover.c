@@ -76,11 +76,9 @@ static bool has_faster_log(const struct vxc_replica *replica, const struct vxc_r
     if (match_of(replica, peer) <= vxc_log_durable_index(replica->options.log)) {
         return false;
     }
-    if (replica->disk.hangs && replica->disk.behind_ms >= replica->options.election_timeout_ms) {
-        return true;
-    }
     if (!has_report(replica, peer)) {
-        return false;
+        return replica->disk.hangs &&
+               replica->disk.behind_ms >= replica->options.election_timeout_ms;
     }
     if (ours_ms >= vxc_replica_slow_ms(replica)) {
         return is_faster(peer->report.log_ms, ours_ms);
@@ -321,24 +319,4 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
     if (replica->handover.heir != 0) {
         continue_handover(replica, now_ms);
     }
-    if (replica->leader != 0) {
-        replica->has_abstained = false;
-    }
-}
-
-/* ---- elections ---- */
-
-/* An impaired member gives the others a head start of one timeout. It cannot wait longer, because
- * all may be impaired, or only its log may be able to win. */
-bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms)
-{
-    if (vxc_replica_is_between_epochs(replica)) {
-        return vxc_engine_abstain(replica->engine, time_ms);
-    }
-    if (replica->has_abstained || (replica->fitness.impairment == VXC_UNIMPAIRED &&
-                                   vxc_replica_resigned_for(replica) == VXC_UNIMPAIRED)) {
-        return false;
-    }
-    replica->has_abstained = vxc_engine_abstain(replica->engine, time_ms);
-    return replica->has_abstained;
 }

@@ -156,6 +156,8 @@ struct vxc_replica_fitness {
     struct vxc_delay log, quorum, apply, commit;
     uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
     uint32_t served, stranded;            /* see vxc_replica_note_clients() */
+    uint64_t stranded_term;               /* of the primary that they cannot reach */
+    uint64_t slow_vote_until_ms; /* a slow store of a vote counts as a slow log until then */
     bool is_stopping;
     enum vxc_impairment impairment;
     uint64_t impaired_ms;                         /* how long it has had one */
@@ -169,6 +171,14 @@ struct vxc_replica_handover {
     enum vxc_impairment reason;
     uint64_t hold_ms;        /* for which it reports the reason */
     uint64_t draining_index; /* it stores no vote before this entry is durable; 0 = none */
+};
+
+struct vxc_replica_election {
+    uint64_t store_ms; /* that the last vote took to store */
+    /* Since a primary was last known: */
+    uint64_t terms;
+    uint64_t backoff_ms;
+    bool has_abstained;
 };
 
 struct vxc_replica_queue {
@@ -334,7 +344,7 @@ struct vxc_replica {
     struct vxc_replica_contact contact;
     struct vxc_replica_handover handover;
     struct vxc_replica_queue queue;
-    bool has_abstained; /* from an election since a primary was last known */
+    struct vxc_replica_election election;
 
     /* members */
     struct vxc_configuration committed; /* the newest that is applied */
@@ -583,7 +593,7 @@ void vxc_replica_save_time(struct vxc_replica *replica);
 
 void vxc_replica_begin_disk_watch(struct vxc_replica *replica);
 /* A vote was stored, and nothing else happened for so long. */
-void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duration_ms);
+void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms);
 void vxc_replica_step_down(struct vxc_replica *replica);
 /* Once per turn: checks that the log and the state file make progress. */
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms);
@@ -629,8 +639,15 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms);
 bool vxc_replica_will_hand_over(const struct vxc_replica *replica);
 /* The reason for which it has done so, while the hold-off lasts. */
 enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
-/* At the engine's timeout. True: this node leaves the election to the others. */
-bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms);
+
+/* ---- replica_election.c ---- */
+
+/* At the engine's timeout. */
+void vxc_replica_time_out(struct vxc_replica *replica, uint64_t time_ms);
+/* Before `replica->vote` is updated. */
+void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint64_t duration_ms);
+/* In every turn with a known primary. */
+void vxc_replica_on_primary_known(struct vxc_replica *replica);
 
 /* ---- replica_admission.c ---- */
 

@@ -236,6 +236,22 @@ static void equally_slow_disks_keep_their_primary(void **state)
     assert_int_equal(elections(), 0);
 }
 
+static void disks_so_slow_that_they_count_as_hung_keep_their_primary(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) { /* 3 s per write, and up to 2 s on the followers */
+        delay_log(first);
+        write_for(SECOND / 10);
+        delay_log(second);
+        delay_log(third);
+        write_for(19 * SECOND / 10);
+        delay_log(second);
+        delay_log(third);
+        write_for(SECOND);
+    }
+    assert_int_equal(elections(), 0);
+}
+
 static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
 {
     (void)state;
@@ -305,17 +321,33 @@ static void only_a_majority_of_several_clients_moves_the_role(void **state)
     assert_int_equal(primary(&c), third);
 }
 
+static void stranded_clients_do_not_count_against_the_next_primary(void **state)
+{
+    (void)state;
+    vxc_replica_note_clients(replica(second), 0, 10);
+    vxc_replica_note_clients(replica(third), 0, 10);
+    turns(&c, SECOND);
+    assert_int_equal(elections(), 1);
+}
+
+static void strand_clients_for(int count)
+{
+    for (int i = 0; i < count; i++) {
+        for (uint64_t id = 1; id <= 3; id++) {
+            vxc_replica_note_clients(replica(id), 0, 10);
+        }
+        cluster_turn(&c);
+    }
+}
+
 static void trials_that_do_not_help_become_rarer(void **state)
 {
     enum { HOLD = VXC_HANDOVER_HOLD_MS_MIN / 1000 * SECOND };
 
     (void)state;
-    for (uint64_t id = 1; id <= 3; id++) {
-        vxc_replica_note_clients(replica(id), 0, 10);
-    }
-    turns(&c, HOLD - SECOND);
+    strand_clients_for(HOLD - SECOND);
     assert_int_equal(elections(), 2); /* each member had the role once */
-    turns(&c, 3 * HOLD);
+    strand_clients_for(3 * HOLD);
     assert_in_range(elections(), 4, 8);
     assert_true(replica(first)->handover.hold_ms >= 2 * VXC_HANDOVER_HOLD_MS_MIN);
 }
@@ -364,11 +396,13 @@ int main(void)
         TEST(a_primary_with_a_slow_disk_hands_over),
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
+        TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
         TEST(the_role_avoids_a_member_with_an_apply_backlog),
         TEST(the_role_avoids_a_member_that_is_stopping),
         TEST(only_a_majority_of_several_clients_moves_the_role),
+        TEST(stranded_clients_do_not_count_against_the_next_primary),
         TEST(trials_that_do_not_help_become_rarer),
         TEST(the_queue_limit_follows_the_throughput),
         TEST(a_slow_commit_pauses_only_heavy_writers),
