@@ -387,7 +387,7 @@ def a_small_node_keeps_working_wherever_another_program_stops_its_growth():
 def new_followers_on_full_disks_store_the_largest_delete():
     with cluster(256, 256, 256) as members:
         ask(members[0], "map_put", map="m", key="k", value="v")
-        for member in members:
+        for member in reversed(members):  # a primary that is full first would transfer its role
             until(lambda member=member: member.status()["log"]["bytes"] >= 40 << 20)
             until(lambda member=member: len(os.listdir(member.data + "/log")) == 5)  # with the second large file
             take_all_space(member)
