@@ -1,14 +1,16 @@
 /* How long entries wait for one stage of the log: the local disk, the quorum or apply.
  *
- * One entry is timed at a time, so the cost does not depend on the number of entries. */
+ * Two entries are timed at a time, so the cost does not depend on the number of entries. */
 #ifndef VXC_CONSENSUS_DELAY_H
 #define VXC_CONSENSUS_DELAY_H
 
 #include <stdint.h>
 
 struct vxc_delay {
-    uint64_t index;       /* of the entry that is timed; 0 = none waits */
-    uint64_t age_ms;      /* of that entry */
+    uint64_t index;      /* of the entry that is timed; 0 = none waits */
+    uint64_t age_ms;     /* of that entry */
+    uint64_t next_index; /* of the entry that is timed after it, if this is higher */
+    uint64_t next_age_ms;
     uint64_t last_ms;     /* that the previous one took */
     uint64_t peaks_ms[2]; /* the highest age in this period and in the previous one */
     uint64_t period_ms;   /* elapsed of this period */

@@ -115,8 +115,12 @@ static bool has_slow_state(const struct vxc_replica *replica)
 static bool has_slow_replication(const struct vxc_replica *replica)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;
+    /* A late entry does not end the impairment; only a timely one does. */
+    const uint64_t delay_ms = f->impairment == VXC_IMPAIRED_REPLICATION
+                                  ? vxc_delay_current_ms(&f->quorum)
+                                  : f->quorum.age_ms;
 
-    return f->quorum.age_ms >=
+    return delay_ms >=
            vxc_replica_slow_ms(replica) + f->largest_size * 1000 / VXC_PEER_BYTES_PER_S_MIN;
 }
 

@@ -101,7 +101,8 @@ static bool is_better(const struct vxc_replica *replica, const struct vxc_replic
                report->resigned_for != impairment;
     case VXC_IMPAIRED_REPLICATION:
         return is_known && report->impairment == VXC_UNIMPAIRED &&
-               report->resigned_for != impairment && is_faster(report->log_ms, f->quorum.age_ms);
+               report->resigned_for != impairment &&
+               is_faster(report->log_ms, vxc_delay_current_ms(&f->quorum));
     case VXC_IMPAIRED_APPLY:
         return is_known && is_faster(report->apply_ms, vxc_delay_current_ms(&f->apply));
     case VXC_IMPAIRED_STATE:

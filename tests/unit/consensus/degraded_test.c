@@ -252,6 +252,46 @@ static void disks_so_slow_that_they_count_as_hung_keep_their_primary(void **stat
     assert_int_equal(elections(), 0);
 }
 
+/* The followers receive bytes, but no complete message. */
+static void trickle_for(int count)
+{
+    for (int i = 0; i < count; i++) {
+        for (uint64_t id = 1; id <= 3; id++) {
+            world_turn(&c.worlds[id], 5);
+            if (id != first) {
+                vxc_replica_receive_part(replica(id), first);
+                carry(&c, id, first);
+            }
+        }
+    }
+}
+
+static void a_slow_link_counts_although_an_entry_gets_through(void **state)
+{
+    (void)state;
+    write_async(1);
+    trickle_for(13 * SECOND / 10);
+    carry(&c, first, second);
+    carry(&c, first, third);
+    write_async(1);
+    trickle_for(SECOND / 2);
+    assert_int_equal(vxc_replica_resigned_for(replica(first)), VXC_IMPAIRED_REPLICATION);
+}
+
+static void the_delay_of_an_entry_includes_its_wait_behind_another(void **state)
+{
+    struct vxc_delay delay = {0};
+
+    (void)state;
+    vxc_delay_update(&delay, 0, 1, 0);
+    vxc_delay_update(&delay, 10, 2, 0);
+    vxc_delay_update(&delay, 900, 3, 1);
+    vxc_delay_update(&delay, 300, 3, 1);
+    assert_int_equal(vxc_delay_current_ms(&delay), 1200);
+    vxc_delay_update(&delay, 10, 3, 3);
+    assert_int_equal(vxc_delay_current_ms(&delay), 0);
+}
+
 static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
 {
     (void)state;
@@ -397,6 +437,8 @@ int main(void)
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
+        TEST(a_slow_link_counts_although_an_entry_gets_through),
+        cmocka_unit_test(the_delay_of_an_entry_includes_its_wait_behind_another),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
         TEST(the_role_avoids_a_member_with_an_apply_backlog),
