@@ -88,6 +88,7 @@ struct vxc_path_check {
     int primary_fd, witness_fd; /* CONNECTING: owned; -1 = it failed at once */
     uint64_t silent_ms;         /* the start of the silence that was tested last */
     uint64_t due_ms;            /* of the next step, or the earliest start of the next test */
+    uint64_t tested_id;         /* the node that was tested last; a pause applies only to it */
 };
 
 struct vxc_client {

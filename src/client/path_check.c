@@ -44,15 +44,17 @@ uint64_t vxc_path_check_due_ms(const struct vxc_client *client)
 {
     const struct vxc_path_check *check = &client->path_check;
     const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
+    const struct vxc_server *server = vxc_core_server(client->core);
 
     if (check->state != VXC_PATH_IDLE) {
         return check->due_ms;
     }
-    if (silent_ms == UINT64_MAX || silent_ms == check->silent_ms ||
-        !vxc_core_server(client->core)->primary || VXC_PLANTED(path_not_checked)) {
+    if (silent_ms == UINT64_MAX || silent_ms == check->silent_ms || !server->primary ||
+        VXC_PLANTED(path_not_checked)) {
         return UINT64_MAX;
     }
-    return vxc_max_u64(silent_ms + VXC_CLIENT_PATH_CHECK_MS, check->due_ms);
+    return vxc_max_u64(silent_ms + VXC_CLIENT_PATH_CHECK_MS,
+                       server->node_id == check->tested_id ? check->due_ms : 0);
 }
 
 /* If a step fails, there is no test, and the usual timeout applies. */
@@ -114,6 +116,7 @@ bool vxc_path_check_turn(struct vxc_client *client)
     }
     if (check->state == VXC_PATH_IDLE) {
         check->silent_ms = silent_ms;
+        check->tested_id = vxc_core_server(client->core)->node_id;
         resolve(client);
     }
     if (check->state == VXC_PATH_RESOLVING) {

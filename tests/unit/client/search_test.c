@@ -149,6 +149,17 @@ static void an_unreachable_primary_is_left_early_and_reported(void **state)
     expect_served_by(w, 2, 300);
 }
 
+static void the_next_unreachable_primary_is_also_left_early(void **state)
+{
+    struct world *w = *state;
+
+    an_unreachable_primary_is_left_early_and_reported(state);
+    member_cut_off(&w->members[1]);
+    await_ping(w);
+    world_pass(w, 2 * VXC_CLIENT_PATH_CHECK_MS + 300);
+    assert_int_equal(w->members[2].reported_term, w->term);
+}
+
 static void a_slow_primary_is_kept_and_costs_no_handshake(void **state)
 {
     struct world *w = *state;
@@ -207,6 +218,7 @@ int main(void)
         TEST(a_hung_member_does_not_hold_the_client),
         TEST(a_load_balancer_gets_new_connections_and_no_report),
         TEST(an_unreachable_primary_is_left_early_and_reported),
+        TEST(the_next_unreachable_primary_is_also_left_early),
         TEST(a_slow_primary_is_kept_and_costs_no_handshake),
         TEST(an_outage_of_the_whole_network_gets_the_full_timeout),
         TEST(an_early_client_learns_the_cluster_id),

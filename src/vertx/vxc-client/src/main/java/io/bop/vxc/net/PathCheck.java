@@ -31,6 +31,7 @@ final class PathCheck {
     private Link toWitness;
     private long testedMs = Long.MAX_VALUE; // the start of the silence that was tested last
     private long dueMs = Long.MIN_VALUE; // of the next step, or the earliest start of the next test
+    private long testedId; // the node that was tested last; a pause applies only to it
 
     PathCheck(Core core, Router router, Transport transport, Resolver resolver) {
         this.core = core;
@@ -49,7 +50,7 @@ final class PathCheck {
         }
         long sinceMs = silentSinceMs();
         return sinceMs == Long.MAX_VALUE || sinceMs == testedMs ? Long.MAX_VALUE
-                : Math.max(sinceMs + Limits.PATH_CHECK_MS, dueMs);
+                : Math.max(sinceMs + Limits.PATH_CHECK_MS, core.server().nodeId() == testedId ? dueMs : sinceMs);
     }
 
     /** Starts and ends the test. Returns true if the primary is unreachable, and the connection must be dropped. */
@@ -62,6 +63,7 @@ final class PathCheck {
         }
         if (witness == null) {
             testedMs = silentSinceMs();
+            testedId = core.server().nodeId();
             witness = router.witness();
             lookup = witness == null ? null : resolver.resolve(witness.host).toCompletableFuture();
         } else if (lookup == null) {

@@ -158,6 +158,17 @@ class SearchTest {
         assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
     }
 
+    @Test
+    void theNextUnreachablePrimaryIsAlsoLeftEarly() {
+        openSession(false);
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+        elect(second);
+        expectServedBy(second, 1000);
+        second.blackholed = true;
+        awaitPing();
+        assertEquals(2 * Limits.PATH_CHECK_MS, world.until(() -> !client.core.isReady(), 3000));
+    }
+
     private long timeToLeave() {
         first.blackholed = true;
         awaitPing();
