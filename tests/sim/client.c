@@ -377,8 +377,9 @@ static bool is_expected(const struct client *client, int code)
     case VXC_EUNKNOWN:
     case VXC_ENOSPC:
     case VXC_ESESSION:
-    case VXC_ETIMEOUT: /* it replaces a connection that has been paused for half a lease */
         return true;
+    case VXC_ETIMEOUT: /* it replaces a connection that has been paused for half a lease */
+        return conn_was_paused(client->conn);
     case VXC_EFOREIGN: /* a learned address, and one side knows no cluster id yet */
         return vxc_router_is_learned(&client->router);
     case VXC_ECONFLICT: /* an older epoch */

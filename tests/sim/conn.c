@@ -30,7 +30,7 @@ struct vxc_conn {
     bool aborted;  /* the client's end answers packets with a reset */
     bool blackholed;
     bool opened;
-    bool paused;
+    bool paused, was_paused;
     bool awaits_room;
     bool stalled;
     bool cut; /* after this turn's flush */
@@ -277,6 +277,11 @@ const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn
 struct client *conn_client(const struct vxc_conn *conn)
 {
     return conn->client;
+}
+
+bool conn_was_paused(const struct vxc_conn *conn)
+{
+    return conn->was_paused;
 }
 
 struct node *conn_node(const struct vxc_conn *conn)
@@ -645,14 +650,14 @@ bool vxc_conn_take_place(struct vxc_conn *conn)
 
 void vxc_conn_pause(struct vxc_conn *conn)
 {
-    conn->paused = true;
+    conn->paused = conn->was_paused = true;
 }
 
 void vxc_conn_put_back(struct vxc_conn *conn)
 {
     conn->node->world->counts.held_writes++;
     conn->taken = conn->frame_at;
-    conn->paused = true;
+    conn->paused = conn->was_paused = true;
 }
 
 void vxc_conn_resume(struct vxc_conn *conn)

@@ -39,6 +39,7 @@ void conn_abort(struct vxc_conn *conn);
 void conn_break(struct vxc_conn *conn);
 /* The client reads slowly: for this time the node sees a socket without space. */
 void conn_stall(struct vxc_conn *conn, uint64_t duration_ns);
+bool conn_was_paused(const struct vxc_conn *conn); /* by the node, at any time */
 struct node *conn_node(const struct vxc_conn *conn);
 struct client *conn_client(const struct vxc_conn *conn);
 const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn); /* or NULL */
