@@ -152,6 +152,20 @@ watch_into() { # FILE WATCH…
     [ "$(jq -r .key events)" = "$(seq -f 'k%g' 4000 && echo last)" ]
 }
 
+@test "watch: blocks above 16 MiB of output, and reports the expiry of its session" {
+    mkfifo gate
+    (set -o pipefail && vxc watch map blocked --lease 3s 2>events.err | (read -r _ <gate && cat >events)) 3>&- &
+    pipeline=$!
+    cli_wait_until grep -qs watching events.err
+    seq -f "{\"key\":\"k%g\",\"value\":\"$(printf '%04096d' 0)\"}" 4200 | vxc map import blocked -
+    cli_wait_until sh -c '[ "$(vxc status -o json | jq .sessions)" = 0 ]'
+    echo >gate
+    wait "$pipeline" && return 1
+    grep -q 'the session has expired' events.err
+    [ "$(wc -c <events)" -gt $((16 << 20)) ]
+    [ "$(jq -r .key events)" = "$(seq -f 'k%g' "$(wc -l <events)")" ]
+}
+
 @test "node join, list, get; watch members; 143 on SIGTERM" {
     watch_into events members --count 2
     vxc node join n1 --info 'host a' 2>join.err 3>&- &

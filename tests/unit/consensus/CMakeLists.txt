@@ -6,7 +6,8 @@ vxc_test(consensus cluster_faults SOURCES cluster.c unwritable.c world.c LINK vx
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_truncate)
 vxc_test(consensus degraded SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_durable_index
     -Wl,--wrap=vxc_store_collect -Wl,--wrap=vxc_log_space -Wl,--wrap=vxc_log_finish_compaction)
-vxc_test(consensus election SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_vote_store)
+vxc_test(consensus election SOURCES cluster.c world.c LINK vxc_consensus
+         -Wl,--wrap=vxc_vote_store,--wrap=vxc_engine_extend_election_timeout)
 vxc_test(consensus disk_hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index -Wl,--wrap=vxc_log_is_out_of_space)
 vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)

@@ -14,6 +14,7 @@ enum { TURN_MS = 5, SLOW_MS = 1400, ELECTION_MS_MAX = 20000 };
 static struct cluster c;
 static uint64_t first, second, third; /* the primary and its followers */
 static uint64_t vote_ms[NODES_MAX + 1], blocked_ms[NODES_MAX + 1];
+static uint64_t longest_timeout_ms;
 
 __typeof__(vxc_vote_store) __real_vxc_vote_store, __wrap_vxc_vote_store;
 
@@ -27,6 +28,15 @@ int __wrap_vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vot
         }
     }
     return __real_vxc_vote_store(file, vote);
+}
+
+__typeof__(vxc_engine_extend_election_timeout) __real_vxc_engine_extend_election_timeout,
+    __wrap_vxc_engine_extend_election_timeout;
+
+void __wrap_vxc_engine_extend_election_timeout(struct vxc_engine *engine, uint64_t timeout_ms)
+{
+    longest_timeout_ms = timeout_ms > longest_timeout_ms ? timeout_ms : longest_timeout_ms;
+    __real_vxc_engine_extend_election_timeout(engine, timeout_ms);
 }
 
 static bool is_running(uint64_t id)
@@ -126,6 +136,17 @@ static void the_configured_timeout_applies_again_after_the_election(void **state
     (void)await_primary(3 * WORLD_ELECTION_MS);
 }
 
+static void the_timeout_grows_to_eight_times_the_configured_one(void **state)
+{
+    (void)state;
+    create(3);
+    vote_ms[second] = vote_ms[third] = 20 * WORLD_ELECTION_MS;
+    longest_timeout_ms = 0;
+    crash(&c, first);
+    run(400 * WORLD_ELECTION_MS);
+    assert_int_equal(longest_timeout_ms, 8 * WORLD_ELECTION_MS);
+}
+
 static void a_slow_vote_is_an_impairment(void **state)
 {
     struct vxc_error err = {0};
@@ -165,6 +186,7 @@ int main(void)
         TEST(slow_members_elect_a_primary_and_keep_it),
         TEST(a_fast_candidate_waits_for_a_slow_voter),
         TEST(the_configured_timeout_applies_again_after_the_election),
+        TEST(the_timeout_grows_to_eight_times_the_configured_one),
         TEST(a_slow_vote_is_an_impairment),
         TEST(guard_g16_forgets_the_leader_of_the_previous_term),
     };
