@@ -350,7 +350,7 @@ struct vxc_node_stats {
     uint64_t entries_total, commands_total; /* since start */
     uint64_t state_digest, digest_index;    /* as of the last LMDB commit */
     uint64_t cluster_time_ms;
-    bool no_space;              /* writes that add data are rejected */
+    bool no_space;              /* the node lacks disk space for new data */
     uint64_t admission_percent; /* 100 unless uncommitted changes near their limit */
     /* the state */
     uint64_t sessions, sessions_connected, nodes_legacy, nodes_managed;

@@ -56,8 +56,8 @@ static void judge_space(struct vxc_health *h, const struct vxc_health_sight *s, 
         vxc_logger_event(
             h->logger, VXC_LOGGED_DISK_FULL,
             "data=\"%s\" free_bytes=%" PRIu64
-            " code=%s; writes that add data are rejected, reads and deletes continue; "
-            "%s",
+            " code=%s; unless a majority has space, writes that add data are rejected; reads and "
+            "deletes continue; %s",
             s->data, s->free_bytes, vxc_error_name(s->lack),
             s->is_limited_by_map
                 ? "the state fills its address space: delete data, or restart with the "

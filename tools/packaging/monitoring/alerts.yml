@@ -126,8 +126,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} is full; writes that need disk space are rejected.
-          description: 'Free space on the data volume. The node resumes automatically.'
+          summary: The disk of {{ $labels.instance }} is full.
+          description: 'Writes that add data fail unless a majority has space. Free space on the data volume. The node resumes automatically.'
       - alert: VertxClusterDiskFillsUp
         expr: vxc_disk_free_bytes / vxc_disk_size_bytes < 0.1
         for: 15m

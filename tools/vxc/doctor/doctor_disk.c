@@ -190,10 +190,9 @@ static void judge_room(struct vxc_doctor *d, const struct sight *s)
                        (long long)days);
     }
     if (s->free_bytes < ROOM_CRITICAL || s->free_bytes < CRITICAL_SEGMENTS * s->segment_bytes) {
-        vxc_doctor_find(
-            d, VXC_CRITICAL, "room",
-            "%s free for %s: writes that need disk space are rejected, or will be soon%s",
-            room.text, d->data, lasts);
+        vxc_doctor_find(d, VXC_CRITICAL, "room",
+                        "%s free for %s: the node has little or no space for new data%s", room.text,
+                        d->data, lasts);
     } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
         vxc_doctor_find(d, VXC_WARNING, "room", "only %s free for %s%s", room.text, d->data, lasts);
     } else if (d->members.count > 1 && s->free_bytes < 2 * s->state_bytes) {
