@@ -59,6 +59,9 @@ void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer 
         return;
     }
     peer->report = *report;
+    if (peer->report.impairment == VXC_IMPAIRED_LOG) {
+        peer->slow_log_ms = vxc_replica_now_ms(replica);
+    }
     if (!VXC_PLANTED(report_is_no_contact)) {
         vxc_engine_note_contact(replica->engine, vxc_replica_now_ms(replica), peer->id);
     }

@@ -76,9 +76,13 @@ static bool has_faster_log(const struct vxc_replica *replica, const struct vxc_r
     if (match_of(replica, peer) <= vxc_log_durable_index(replica->options.log)) {
         return false;
     }
+    /* This does not use the reported peak, which outlasts the recovery of a disk. */
+    if (replica->disk.hangs && replica->disk.behind_ms >= replica->options.election_timeout_ms &&
+        replica->fitness.updated_ms >= peer->slow_log_ms + vxc_replica_slow_ms(replica)) {
+        return true;
+    }
     if (!has_report(replica, peer)) {
-        return replica->disk.hangs &&
-               replica->disk.behind_ms >= replica->options.election_timeout_ms;
+        return false;
     }
     if (ours_ms >= vxc_replica_slow_ms(replica)) {
         return is_faster(peer->report.log_ms, ours_ms);

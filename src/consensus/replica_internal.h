@@ -144,6 +144,7 @@ struct vxc_replica_peer {
     uint64_t lag_round;     /* that lag_result waits for; 0 = none */
     struct vxc_peer_lag_result lag_result;
     struct vxc_peer_report report; /* valid in its term */
+    uint64_t slow_log_ms;          /* when it last reported a slow log */
     uint64_t urgent_ms;            /* when it was last sent an urgent message */
 };
 

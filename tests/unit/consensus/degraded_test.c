@@ -212,6 +212,21 @@ static void a_primary_with_a_slow_disk_hands_over(void **state)
     assert_int_equal(elections(), 1);
 }
 
+/* The followers still report the delay of their own hang. */
+static void a_hung_primary_hands_over_to_members_that_have_just_recovered(void **state)
+{
+    (void)state;
+    for (uint64_t id = 1; id <= c.count; id++) {
+        delay_log(id);
+    }
+    write_for(6 * SECOND);
+    disks[second].durable_index = disks[third].durable_index = 0;
+    turns(&c, 2 * SECOND);
+    assert_false(vxc_replica_is_primary(replica(first)));
+    put(&c, primary(&c), "k", "v");
+    assert_int_equal(elections(), 1);
+}
+
 static void a_hung_primary_hands_over_to_members_of_an_older_release(void **state)
 {
     (void)state;
@@ -434,6 +449,7 @@ int main(void)
         TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
+        TEST(a_hung_primary_hands_over_to_members_that_have_just_recovered),
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
