@@ -65,8 +65,8 @@ def _raw_results() -> dict[str, dict]:
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
                     "kernel": "", "filesystem": "", "valkey": ""},
-        "availability": {name + " ours": {"pause_s": 1.0, "failed": 0, "doubts": 0}
-                         for name in sections.availability.ROWS},
+        "availability": {f"{name} {system}": {"pause_s": 1.0, "failed": 0, "doubts": 0}
+                         for name, row in sections.availability.ROWS.items() for system in ("ours", *row.peers)},
         "throughput": {row.name: pair for row in sections.throughput.ROWS},
         "latency": dict.fromkeys([*sections.latency.SECONDS, sections.latency.NEW_LOG], pair),
         "values": {"%d KiB" % (size >> 10): pair for size, _ in sections.values.SIZES},
