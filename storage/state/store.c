@@ -60,7 +60,9 @@ int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc,
 static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
                     struct vxc_error *err)
 {
-    const unsigned flags = MDB_NOTLS | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
+    /* Adjacent pages are unrelated, so read-ahead would only evict useful ones. */
+    const unsigned flags =
+        MDB_NOTLS | MDB_NORDAHEAD | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
     int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
 
     if (rc != 0) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "storage/disk/prefetch.h"
 
 struct vxc_store_cursor {
     struct vxc_store_cursor *next; /* in the store's list of idle cursors */
@@ -45,6 +46,21 @@ void vxc_store_end_reads(struct vxc_store *store)
     }
 }
 
+static int read_value(const struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+                      MDB_val value, struct vxc_slice *body, struct vxc_error *err)
+{
+    int rv;
+
+    if (value.mv_size > store->page_size) {
+        vxc_prefetch(value.mv_data, (size_t)value.mv_size);
+    }
+    rv = vxc_store_row_decode(db, key, value, body, err);
+    if (rv != 0) {
+        (void)vxc_error_prefix(err, "%s/data.mdb", store->path);
+    }
+    return rv;
+}
+
 int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body, struct vxc_error *err)
 {
@@ -65,8 +81,7 @@ int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slic
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, vxc_database_name(db));
     }
-    rc = vxc_store_row_decode(db, key, v, body, err);
-    return rc != 0 ? vxc_error_prefix(err, "%s/data.mdb", store->path), rc : 0;
+    return read_value(store, db, key, v, body, err);
 }
 
 /* ---- cursors ---- */
@@ -163,11 +178,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
         return VXC_ENOTFOUND;
     }
     *key = vxc_slice(k.mv_data, (size_t)k.mv_size);
-    rc = vxc_store_row_decode(cursor->db, *key, v, body, err);
-    if (rc != 0) {
-        (void)vxc_error_prefix(err, "%s/data.mdb", cursor->store->path);
-    }
-    return rc;
+    return read_value(cursor->store, cursor->db, *key, v, body, err);
 }
 
 static void free_cursor(struct vxc_store_cursor *cursor)

@@ -99,6 +99,7 @@ struct rusage {
 #define ioctl(...)                 FAILS(__VA_ARGS__)
 #define link(...)                  FAILS(__VA_ARGS__)
 #define memfd_create(...)          FAILS(__VA_ARGS__)
+#define mincore(...)               FAILS(__VA_ARGS__)
 #define pthread_getcpuclockid(...) FAILS(__VA_ARGS__)
 #define readlink(...)              FAILS(__VA_ARGS__)
 #define sendfile(...)              FAILS(__VA_ARGS__)
