@@ -110,7 +110,9 @@ void vxc_store_close_env(struct vxc_store *store)
         store->reading = false;
     }
     if (store->env != NULL) {
-        vxc_lmdb_close(store->env, store->env_pid);
+        if (store->options.env == NULL) {
+            vxc_lmdb_close(store->env, store->env_pid);
+        }
         vxc_store_unguard_lock(store->path);
         store->env = NULL;
     }
@@ -316,8 +318,14 @@ static bool has_garbage(struct vxc_store *store)
 
 int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
 {
-    int rv = open_env(store, store->path, store->options.map_size, err);
+    int rv = 0;
 
+    if (store->options.env != NULL) {
+        store->env = store->options.env;
+        store->page_size = vxc_lmdb_page_size(store->env);
+    } else {
+        rv = open_env(store, store->path, store->options.map_size, err);
+    }
     if (rv == 0) {
         vxc_store_guard_lock(store->path);
         set_close_on_exec(store->env);
@@ -333,7 +341,7 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
 {
     int rv = vxc_store_check_lmdb(err);
 
-    rv = rv != 0 ? rv : find_or_create(store, err);
+    rv = rv != 0 || store->options.env != NULL ? rv : find_or_create(store, err);
     rv = rv != 0 ? rv : vxc_store_open_env(store, err);
     if (rv == 0) {
         rv = vxc_store_load_meta(store, &store->writer.sums, err);

@@ -24,6 +24,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct MDB_env;
 struct vxc_store;
 struct vxc_store_cursor;
 
@@ -46,6 +47,7 @@ struct vxc_store_options {
     /* Told meanwhile, and each time that a file has become smaller; loop thread. NULL: nobody. */
     void (*on_compact)(void *data, const struct vxc_store_compaction *news);
     void *data_of_compact;
+    struct MDB_env *env; /* read-only: an open, verified environment to borrow; NULL = open one */
 };
 
 /* What a commit says of itself, in one LMDB transaction with its rows. */
