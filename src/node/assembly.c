@@ -265,6 +265,7 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     vxc_founding_configure(&n->founding, &initial, &options);
+    vxc_table_set_meter(n->table, vxc_stall_meter_system());
     rv = vxc_replica_start(&options, &n->replica, err);
     if (rv != 0) {
         return rv;

@@ -243,7 +243,9 @@ static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_sli
     err.text[0] = '\0';
     table->misses_total++;
     table->work += MISS_WORK;
+    vxc_table_lap(table, false);
     rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
+    vxc_table_lap(table, true);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
             vxc_table_latch(table, &err);
@@ -645,6 +647,21 @@ uint64_t vxc_table_work(const struct vxc_table *table)
     return table->work;
 }
 
+void vxc_table_set_meter(struct vxc_table *table, struct vxc_stall_meter meter)
+{
+    table->meter = meter;
+}
+
+bool vxc_table_has_meter(const struct vxc_table *table)
+{
+    return table->meter.lap_us != NULL;
+}
+
+uint64_t vxc_table_stalled_us(const struct vxc_table *table)
+{
+    return table->stalled_us_total;
+}
+
 void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stats)
 {
     *stats = (struct vxc_table_stats){
@@ -654,6 +671,8 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
         .clean_bytes = table->clean_bytes + table->thawing_bytes,
         .hits_total = table->hits_total,
         .misses_total = table->misses_total,
+        .stalls_total = table->stalls_total,
+        .stalled_us_total = table->stalled_us_total,
     };
     for (unsigned i = 0; i < table->frozen_count; i++) {
         stats->frozen_rows += table->frozen[i]->count;

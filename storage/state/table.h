@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "storage/state/row.h"
+#include "storage/state/stall.h"
 #include "storage/state/store.h"
 
 #include <stdbool.h>
@@ -93,9 +94,17 @@ void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max);
 bool vxc_table_is_evicting(const struct vxc_table *table);
 
 /* Work done so far. One unit is about the cost of one row operation in memory. It depends only on
- * the calls and on what was cached, so the simulator reproduces it. */
-enum { VXC_WORK_UNIT_BYTES = 512 }; /* copying this many bytes counts as one more unit */
+ * the calls, on what was cached and on the meter, so the simulator reproduces it. */
+enum {
+    VXC_WORK_UNIT_BYTES = 512,   /* copying this many bytes counts as one more unit */
+    VXC_WORK_PER_STALLED_US = 2, /* a row operation takes about 0.5 µs */
+};
 uint64_t vxc_table_work(const struct vxc_table *table);
+
+/* Without a meter, the table records no stalls. */
+void vxc_table_set_meter(struct vxc_table *table, struct vxc_stall_meter meter);
+bool vxc_table_has_meter(const struct vxc_table *table);
+uint64_t vxc_table_stalled_us(const struct vxc_table *table);
 
 struct vxc_table_stats {
     uint64_t dirty_rows, dirty_bytes;   /* not yet frozen */
@@ -103,6 +112,7 @@ struct vxc_table_stats {
     uint64_t queued_rows, queued_bytes; /* of the frozen ones, those queued */
     uint64_t clean_rows, clean_bytes;
     uint64_t hits_total, misses_total;
+    uint64_t stalls_total, stalled_us_total; /* reads of the store that waited for the disk */
 };
 void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stats);
 

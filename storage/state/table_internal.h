@@ -240,7 +240,20 @@ struct vxc_table {
     uint64_t hits_total;
     uint64_t misses_total;
     uint64_t work; /* see vxc_table_work() */
+    struct vxc_stall_meter meter;
+    uint64_t stalls_total;
+    uint64_t stalled_us_total;
 };
+
+/* Called before and `after` a read of the store. */
+static inline void vxc_table_lap(struct vxc_table *table, bool after)
+{
+    const uint64_t us = table->meter.lap_us != NULL ? table->meter.lap_us(&table->meter, after) : 0;
+
+    table->stalls_total += us != 0;
+    table->stalled_us_total += us;
+    table->work += us * VXC_WORK_PER_STALLED_US;
+}
 
 /* Latches the first failure of the store. */
 void vxc_table_latch(struct vxc_table *table, const struct vxc_error *err);

@@ -2,7 +2,10 @@
 
 #include "base/memory.h"
 
-enum { OPEN_WORK = 4 }; /* units of work for positioning a scan */
+enum {
+    OPEN_WORK = 4,        /* units of work for positioning a scan */
+    PAGE_SIZE_MIN = 4096, /* bytes that a page fault reads */
+};
 
 /* A scan merges ordered sources: the dirty rows, each frozen batch, the store. On equal keys
  * the newest wins, in that order. A source is moved on only when the next row is asked for, so that
@@ -22,6 +25,7 @@ struct vxc_table_scan {
     bool stored_ended;
     struct vxc_slice stored_key;
     struct vxc_slice stored_body;
+    uintptr_t stored_page;  /* on which the last row from the store ends; 0 = none */
     struct vxc_row_key low; /* no live row met since here; size 0 and !low_known = unknown */
     bool low_known;
     bool low_gap; /* low comes from a remembered gap: any dead row is reason to widen it */
@@ -215,6 +219,8 @@ static void open_sources(struct vxc_table_scan *scan)
 
         table->work += vxc_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
     }
+    scan->stored_page = 0;
+    vxc_table_lap(table, false);
     if (vxc_store_cursor_open(table->store, scan->db, prefix, from, &scan->stored, &scan->err) !=
         0) {
         vxc_table_latch(table, &scan->err);
@@ -288,6 +294,15 @@ static void load_stored(struct vxc_table_scan *scan)
         return;
     }
     rv = vxc_store_cursor_next(scan->stored, &scan->stored_key, &scan->stored_body, &scan->err);
+    /* Reading the clock for every row would cost half as much as the scan. */
+    const uintptr_t page =
+        rv != 0 ? 0
+                : ((uintptr_t)scan->stored_body.data + scan->stored_body.size - 1) / PAGE_SIZE_MIN;
+
+    if (page == 0 || page != scan->stored_page) {
+        vxc_table_lap(scan->table, true);
+    }
+    scan->stored_page = page;
     scan->stored_loaded = rv == 0;
     scan->stored_ended = rv != 0;
     if (rv != 0 && rv != VXC_ENOTFOUND) {

@@ -81,7 +81,7 @@ struct statx {
 };
 #define rusage vxc_portable_rusage
 struct rusage {
-    long ru_nvcsw;
+    long ru_majflt, ru_nvcsw;
 };
 
 #define bind(...)                  FAILS(__VA_ARGS__)
