@@ -20,9 +20,10 @@ import re
 import shutil
 import socket
 import subprocess
+from collections.abc import Sequence
 from typing import Any
 
-from programs import Vxcd, bench_arguments, cpu_seconds, free_ports, option_words, output_of, spawn, until
+from programs import BenchError, Vxcd, bench_arguments, cpu_seconds, free_ports, option_words, output_of, spawn, until
 
 NODES = 3
 
@@ -68,7 +69,7 @@ class VxcdCluster:
         for i, port in enumerate(ports):
             arguments = ["--node-id", str(i + 1), "--port", str(port), "--initial-cluster", initial, *tls, *options]
             name = "n%d" % (i + 1)
-            if hosts is not LOOPBACK:
+            if hosts.address(i) != LOOPBACK.address(i):
                 arguments += ["--host", hosts.address(i)]
                 arguments += [] if tls else ["--i-accept-plaintext-on", hosts.address(i)]
             hosts.directory(i, os.path.join(ctx.work, name))
@@ -120,6 +121,19 @@ class VxcdCluster:
         """The node of one of them."""
         self.settle()
         return next(self.nodes[id] for id, m in self.members().items() if m["role"] == "backup")
+
+    def add_member(self, seconds: int, prefix: Sequence[str] = ()) -> tuple[int, subprocess.Popen]:
+        """Starts an empty node. Returns its id, and the command that waits this long for it to become a voter."""
+        address = "127.0.0.1:%d" % free_ports(1)[0]
+        adding = spawn(self.command("member", "add", address, "--wait", "%ds" % seconds, "-o", "jsonl"),
+                       stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        line = adding.stdout.readline()
+        if not line:
+            raise BenchError("vxc member add exited with status %d" % adding.wait())
+        added = json.loads(line)
+        options = added["command"].split()[3:]  # after "vxcd --data DIRECTORY"
+        self.nodes[added["id"]] = Vxcd(self.ctx, "n%d" % added["id"], options=options, prefix=prefix)
+        return added["id"], adding
 
     def fill(self, keys, value_size):
         self.bench("put", connections=8, pipeline=32, count=1, keys=keys, value_size=value_size)
@@ -191,22 +205,22 @@ class EtcdCluster(_Peer):
 
     NAME, LOAD = "etcd", "etcd_load"
 
-    def __init__(self, ctx, hosts=LOOPBACK, certificates=None):
-        """certificates: a directory of `vxc cert init`, for TLS with clients."""
+    def __init__(self, ctx, hosts=LOOPBACK, certificates=None, variables=()):
+        """certificates: a directory of `vxc cert init`, for TLS with clients. variables: of every member."""
         self.ctx, self.folder = ctx, os.path.join(ctx.work, "etcd")
-        self.hosts, self.certificates = hosts, certificates
+        self.hosts, self.certificates, self.variables = hosts, certificates, dict(variables)
         self.environment = {"VERTX_CLUSTER_CLIENT_TLS": os.path.join(certificates, "client")} if certificates else {}
         os.makedirs(self.folder)
         ports = free_ports(3 * NODES)
         self.clients = hosts.endpoints(ports[:NODES])
         self.tls_clients = hosts.endpoints(ports[2 * NODES:])
-        peers = ["http://" + endpoint for endpoint in hosts.endpoints(ports[NODES:2 * NODES])]
-        initial = ",".join("infra%d=%s" % (i, peer) for i, peer in enumerate(peers))
-        self._processes = [self._start(i, peers[i], initial) for i in range(NODES)]
+        self.peers = ["http://" + endpoint for endpoint in hosts.endpoints(ports[NODES:2 * NODES])]
+        self._processes = [self._start(i) for i in range(NODES)]
         until(self.leader, 60, "etcd to elect a leader")
 
-    def _start(self, i, peer, initial):
-        url, tls = "http://" + self.clients[i], []
+    def _start(self, i):
+        initial = ",".join("infra%d=%s" % member for member in enumerate(self.peers))
+        url, peer, tls = "http://" + self.clients[i], self.peers[i], []
         if self.certificates:
             url += ",https://" + self.tls_clients[i]
             node = os.path.join(self.certificates, "node")
@@ -218,7 +232,8 @@ class EtcdCluster(_Peer):
                           "--initial-advertise-peer-urls", peer, "--listen-peer-urls", peer,
                           "--listen-client-urls", url, "--advertise-client-urls", url,
                           "--initial-cluster-token", "etcd-cluster-1", "--initial-cluster", initial,
-                          "--initial-cluster-state", "new"], stdout=log, stderr=log)
+                          "--initial-cluster-state", "new" if i < NODES else "existing"],
+                         stdout=log, stderr=log, env=os.environ | self.variables)
 
     def addresses(self) -> list[str]:
         return self.tls_clients if self.certificates else self.clients
@@ -235,7 +250,7 @@ class EtcdCluster(_Peer):
 
     def leader(self):
         for member in self._members():
-            if member["Status"]["leader"] == member["Status"]["header"]["member_id"]:
+            if member["Status"].get("leader") == member["Status"]["header"]["member_id"]:
                 return self.addresses()[self.clients.index(member["Endpoint"])]
         return None
 

@@ -5,6 +5,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+import cgroups
 from clusters import NODES, Loopback
 from programs import end_all
 
@@ -12,46 +13,27 @@ sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__f
 from disk import Image  # noqa: E402
 from network import Network, command, isolate_mounts  # noqa: E402
 
-CGROUPS = Path("/sys/fs/cgroup")
-IS_V1 = (CGROUPS / "blkio").exists()
 DISK_MIB, CPU_PERIOD_US = 2048, 100_000
 REMOTE, CLIENTS = NODES + 1, NODES + 2  # two places for clients; member i is at place i + 1
-
-
-def _group(stack: contextlib.ExitStack, controller: str, name: str) -> Path:
-    """With cgroup v2, all controllers of a name share one group."""
-    group = CGROUPS / (controller if IS_V1 else "") / ("vxc-bench-%d-%s" % (os.getpid(), name))
-    if not group.exists():
-        group.mkdir()
-        stack.callback(group.rmdir)
-    return group
-
-
-def _joining(*groups: Path) -> list[str]:
-    return ["sh", "-c", "".join("echo $$ >%s/cgroup.procs && " % group for group in groups) + 'exec "$@"', "sh"]
 
 
 class Machine:
     def __init__(self, stack: contextlib.ExitStack, work: str, member: int) -> None:
         self.place = member + 1
         self.disk = stack.enter_context(contextlib.closing(Image(os.path.join(work, "disk%d" % member), DISK_MIB)))
-        device = os.stat(self.disk.path).st_dev
-        self._device = "%d:%d" % (os.major(device), os.minor(device))
-        self._io, self._cpu = (_group(stack, controller, str(member)) for controller in ("blkio", "cpu"))
-        self.prefix = _joining(self._io, self._cpu)
+        self._device = cgroups.disk_of(self.disk.path)
+        self._io, self._cpu = (cgroups.create(stack, controller, str(member)) for controller in ("blkio", "cpu"))
+        self.prefix = cgroups.joining(self._io, self._cpu)
 
     def limit_disk(self, bytes_per_s: int = 0, iops: int = 0) -> None:
         """Of writes; 0 is no limit."""
         for unit, value in (("bps", bytes_per_s), ("iops", iops)):
-            if IS_V1:
-                (self._io / f"blkio.throttle.write_{unit}_device").write_text(f"{self._device} {value}")
-            else:
-                (self._io / "io.max").write_text(f"{self._device} w{unit}={value or 'max'}")
+            cgroups.limit_io(self._io, self._device, "write", unit, value)
 
     def limit_cpu(self, percent: int = 0) -> None:
         """Of one core; 0 is no limit."""
         quota_us = CPU_PERIOD_US * percent // 100
-        if IS_V1:
+        if cgroups.IS_V1:
             (self._cpu / "cpu.cfs_quota_us").write_text(str(quota_us or -1))
         else:
             (self._cpu / "cpu.max").write_text(f"{quota_us or 'max'} {CPU_PERIOD_US}")
@@ -69,7 +51,7 @@ class Machines(Loopback):
 
     def client_prefix(self, place: int) -> list[str]:
         """Each place has a CPU share of its own, or the threads of a thousand clients would starve the switch."""
-        return _joining(self._client_groups[place]) + self.network.inside(place)
+        return cgroups.joining(self._client_groups[place]) + self.network.inside(place)
 
     def directory(self, member: int, path: str) -> str:
         target = os.path.join(self.members[member].disk.path, "data")
@@ -95,7 +77,7 @@ def started(work: str, switch: str) -> Iterator[Machines]:
         stack.callback(command, "umount", "--lazy", work)
         network = stack.enter_context(contextlib.closing(Network(REMOTE, work, os.path.dirname(switch), seed=1)))
         members = [Machine(stack, work, member) for member in range(NODES)]
-        client_groups = {place: _group(stack, "cpu", str(place)) for place in (REMOTE, CLIENTS)}
+        client_groups = {place: cgroups.create(stack, "cpu", str(place)) for place in (REMOTE, CLIENTS)}
         stack.callback(end_all)
         for machine in members:  # a throttled process is slow to exit
             stack.callback(machine.limit_disk)

@@ -48,6 +48,7 @@ class Availability(unittest.TestCase):
         self.assertEqual((record.longest_pause(10, 20), record.failures(10, 20), record.doubts), (9, 8, 1))
         self.assertEqual(record.longest_pause(10, 30), 11)
         self.assertEqual(record.goodput(10, 20), 0.2)
+        self.assertEqual((record.longest_wait(18, 19), record.longest_wait(10, 12)), (1, 5))
 
 
 def _raw_results() -> dict[str, dict]:
@@ -62,11 +63,15 @@ def _raw_results() -> dict[str, dict]:
                      for kind in ["formed", "loaded", "killed", vertx.C_PUT, *vertx.LOADS]}
     outcomes = {"total": 2, "failures": {"lost": 1}, "p99_ms": 1.0, "max_ms": 1.0}
     restart: dict = {"restarts": 3, "seconds": 1.0, **dict.fromkeys(["send", "request", "publish", "web"], outcomes)}
+    limited = dict.fromkeys(["file_mib", "ratio", "seconds", "kib", "elections", "doubts", "gets", "puts", "rate",
+                             "get_wait_s", "put_wait_s", "sender_mb", "receiver_mb"], 1)
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
                     "kernel": "", "filesystem": "", "valkey": ""},
         "availability": {f"{name} {system}": {"pause_s": 1.0, "failed": 0, "doubts": 0}
                          for name, row in sections.availability.ROWS.items() for system in ("ours", *row.peers)},
+        "large_state": {f"{row} {system}": result for row in ["fill-2", "fill-10", *sections.large_state.ROWS]
+                        for system, result in (("ours", limited), ("etcd", {"outage": "OOM-killed"}))},
         "throughput": {row.name: pair for row in sections.throughput.ROWS},
         "latency": dict.fromkeys([*sections.latency.SECONDS, sections.latency.NEW_LOG], pair),
         "values": {"%d KiB" % (size >> 10): pair for size, _ in sections.values.SIZES},

@@ -17,11 +17,13 @@ def check(ctx: Any, names: list[str]) -> None:
     if "availability" in names:
         programs += ["test-programs/switch", "test-programs/vxc_tenant"]
         programs += ["test-programs/zookeeper_tenant"] if "zookeeper" in ctx.peers else []
+    if "large_state" in names:
+        programs.append("test-programs/vxc_tenant")
     for name in programs:
         ctx.program(name)
-    for name in ("sites", "idle", "availability"):
+    for name in ("sites", "idle", "availability", "large_state"):
         if name in names and os.geteuid() != 0:
-            raise BenchError("the section %s needs network namespaces: run it as root" % name)
+            raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
     if {"vertx", "traffic", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
     if "static" in names:

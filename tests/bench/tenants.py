@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from programs import BenchError, spawn, until
 
-TIMEOUT_S = 5  # a put that takes longer has failed
+TIMEOUT_S = 5  # a request that takes longer has failed
 
 
 class Load(NamedTuple):
@@ -40,10 +40,17 @@ class Record:
     def goodput(self, begin: float, end: float) -> float:
         return len(self._ends(begin, end)) / (end - begin)
 
+    def _due(self, begin: float, end: float) -> range:
+        return range(*(math.ceil((at - self.ready) * self.rate) for at in (begin, end)))
+
     def failures(self, begin: float, end: float) -> int:
-        """Of the puts that were due in that time."""
-        first, last = (math.ceil((at - self.ready) * self.rate) for at in (begin, end))
-        return sum(number not in self.successes for number in range(first, last))
+        """Of the requests that were due in that time."""
+        return sum(number not in self.successes for number in self._due(begin, end))
+
+    def longest_wait(self, begin: float, end: float) -> float:
+        """Of the same requests. A failure counts as the timeout."""
+        return max(min(self.successes.get(number, math.inf) - self.ready - number / self.rate, TIMEOUT_S)
+                   for number in self._due(begin, end))
 
 
 class Tenant:
@@ -53,7 +60,14 @@ class Tenant:
             self.process = spawn([*command, *map(str, load)], stdout=out, stderr=errors, env=os.environ | environment)
         self.ready = until(lambda: self.record().ready, 180, "the client %s to connect" % load.name, 0.05)
 
-    def record(self) -> Record:
+    def _output(self) -> str:
         if self.process.poll() is not None:
             raise BenchError("the client %s exited: %s" % (self.load.name, self._errors.read_text()[-500:]))
-        return Record(self._path.read_text(), self.load.rate)
+        return self._path.read_text()
+
+    def record(self) -> Record:
+        return Record(self._output(), self.load.rate)
+
+    def count(self) -> int:
+        """The successful requests so far, including late ones."""
+        return self._output().count("ok ")

@@ -22,7 +22,7 @@ void tenant_open(const struct tenant *tenant, size_t session)
 
     options.endpoints = tenant->endpoints;
     options.namespace_name = vxc_text(tenant->name);
-    options.timeout_ms = TENANT_TIMEOUT_MS;
+    options.timeout_ms = tenant->timeout_ms;
     options.data = (void *)(uintptr_t)session;
     options.on_notice = on_notice;
     if (vxc_client_create(&options, client) != 0) {
@@ -46,26 +46,52 @@ void tenant_watch(void)
     }
 }
 
-static void on_reply(void *data, const struct vxc_reply *reply)
+void tenant_lock(void)
 {
-    tenant_on_put((uintptr_t)data, reply->code == 0);
+    uint64_t token;
+
+    if (vxc_lock(clients[0], "bench", -1, &token) != 0) {
+        tenant_fail("lock", vxc_client_message(clients[0]));
+    }
+}
+
+static void on_put(void *data, const struct vxc_reply *reply)
+{
+    tenant_on_reply((uintptr_t)data, reply->code == 0);
+}
+
+static void on_get(void *data, const struct vxc_reply *reply)
+{
+    tenant_on_reply((uintptr_t)data, reply->code == 0 && reply->found);
+}
+
+static void submit(const struct tenant *tenant, size_t number, struct vxc_request request,
+                   void (*on_reply)(void *, const struct vxc_reply *))
+{
+    char key[17];
+
+    /* The multiplication scatters consecutive keys over the pages. */
+    (void)snprintf(key, sizeof key, "%016" PRIx64,
+                   tenant_key(tenant, number) * UINT64_C(0x9e3779b97f4a7c15));
+    request.name = vxc_text("bench");
+    request.key = vxc_text(key);
+    if (vxc_client_submit(clients[0], &request, (void *)(uintptr_t)number, on_reply) != 0) {
+        tenant_on_reply(number, false);
+    }
 }
 
 void tenant_put(const struct tenant *tenant, size_t number, uint64_t ttl_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_PUT);
-    char key[17];
 
-    /* The multiplication scatters consecutive keys over the pages. */
-    (void)snprintf(key, sizeof key, "%016" PRIx64,
-                   number % tenant->keys * UINT64_C(0x9e3779b97f4a7c15));
-    request.name = vxc_text("bench");
-    request.key = vxc_text(key);
-    request.value = vxc_bytes(tenant->value, tenant->size);
+    request.value = vxc_bytes(tenant->value + number * tenant->size % TENANT_VALUES, tenant->size);
     request.ttl_ms = ttl_ms;
-    if (vxc_client_submit(clients[0], &request, (void *)(uintptr_t)number, on_reply) != 0) {
-        tenant_on_put(number, false);
-    }
+    submit(tenant, number, request, on_put);
+}
+
+void tenant_get(const struct tenant *tenant, size_t number)
+{
+    submit(tenant, number, vxc_request(VXC_CALL_MAP_GET), on_get);
 }
 
 void tenant_check_sessions(const struct tenant *tenant)

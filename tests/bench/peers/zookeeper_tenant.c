@@ -1,4 +1,4 @@
-/* tenant.h for ZooKeeper, without TTLs and watches. Its library does not report pongs, so each
+/* tenant.h for ZooKeeper, with only sessions and puts. Its library does not report pongs, so each
  * session is confirmed by one read per second. */
 #include "../tenant.h"
 
@@ -13,7 +13,7 @@ static _Atomic uint64_t confirmed_ns[TENANT_SESSIONS_MAX];
 
 static void path_of(const struct tenant *tenant, size_t number, char path[PATH_SIZE])
 {
-    (void)snprintf(path, PATH_SIZE, "/%s-%zu", tenant->name, number % tenant->keys);
+    (void)snprintf(path, PATH_SIZE, "/%s-%zu", tenant->name, tenant_key(tenant, number));
 }
 
 void tenant_open(const struct tenant *tenant, size_t session)
@@ -39,10 +39,22 @@ void tenant_watch(void)
     tenant_fail("watch", "ZooKeeper's events have no values");
 }
 
+void tenant_lock(void)
+{
+    tenant_fail("lock", "not implemented for ZooKeeper");
+}
+
+void tenant_get(const struct tenant *tenant, size_t number)
+{
+    (void)tenant;
+    (void)number;
+    tenant_fail("get", "not implemented for ZooKeeper");
+}
+
 static void on_set(int rc, const struct Stat *stat, const void *data)
 {
     (void)stat;
-    tenant_on_put((uintptr_t)data, rc == ZOK);
+    tenant_on_reply((uintptr_t)data, rc == ZOK);
 }
 
 void tenant_put(const struct tenant *tenant, size_t number, uint64_t ttl_ms)
@@ -55,7 +67,7 @@ void tenant_put(const struct tenant *tenant, size_t number, uint64_t ttl_ms)
     path_of(tenant, number, path);
     if (zoo_aset(handles[0], path, tenant->value, (int)tenant->size, -1, on_set,
                  (void *)(uintptr_t)number) != ZOK) {
-        tenant_on_put(number, false);
+        tenant_on_reply(number, false);
     }
 }
 

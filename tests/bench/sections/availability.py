@@ -44,7 +44,7 @@ def measure(ctx: Any) -> Raw:
     if "etcd" in ctx.peers:
         etcd_programs.build_tenant(ctx)
     raw = {}
-    for name in ctx.rows or ROWS:
+    for name in (name for name in ctx.rows or ROWS if name in ROWS):
         for system in ["ours", *(peer for peer in ROWS[name].peers if peer in ctx.peers)]:
             key = "%s %s" % (name, system)
             try:

@@ -7,7 +7,7 @@ import time
 
 import figures
 from clusters import VxcdCluster
-from programs import BenchError, Vxcd, free_port, output_of, quiesce, spawn, until
+from programs import BenchError, output_of, quiesce, spawn, until
 
 NAME, TITLE = "catch_up", "Catch-up of a new member"
 KEYS, VALUE_SIZE = 1_000_000, 1000  # 1 GB of values
@@ -38,24 +38,17 @@ def _loads(ctx, cluster):
 
 def _join(ctx, cluster):
     """Adds an empty member under load. Returns its id, the seconds until it is a voter, and the loads until then."""
-    address, started = "127.0.0.1:%d" % free_port(), time.perf_counter()
-    adding = spawn(cluster.command("member", "add", address, "--wait", "%ds" % WITHIN, "-o", "jsonl"),
-                   stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    line = adding.stdout.readline()
-    if not line:
-        raise BenchError("vxc member add exited with status %d" % adding.wait())
-    added = json.loads(line)
-    options = added["command"].split()[3:]  # behind "vxcd --data FOLDER"
-    cluster.nodes[added["id"]] = Vxcd(ctx, "n%d" % added["id"], options=options)
+    started = time.perf_counter()
+    member, adding = cluster.add_member(WITHIN)
     loads = []
     while not loads or adding.poll() is None:
         load = _load(ctx, cluster)
         until(lambda: load.poll() is not None or adding.poll() is not None, WITHIN, "the node to catch up")
         seconds = time.perf_counter() - started
         loads.append(_result(load))
-    if adding.returncode != 0 or cluster.members()[added["id"]]["role"] != "backup":
+    if adding.returncode != 0 or cluster.members()[member]["role"] != "backup":
         raise BenchError("vxc member add exited with status %d" % adding.returncode)
-    return added["id"], seconds, loads
+    return member, seconds, loads
 
 
 def _remove(cluster, member):
@@ -108,6 +101,8 @@ def summary(raw: dict) -> figures.Summary:
 def targets(raw):
     return [figures.at_least("client throughput while a fourth member catches up, relative to before",
                              _phases(raw)["during"]["ratio"], 0.8, "times"),
+            figures.at_least("the same in the slowest %d s" % SECONDS, _phases(raw)["during"]["slowest_ratio"], 0.6,
+                             "times"),
             figures.at_most("time until an empty node replaces a voter, 1 GB of data", raw["replacing_seconds"], 10,
                             "s")]
 

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log"
+	random "math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	etcd "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
@@ -23,6 +25,7 @@ const (
 	sessionSeconds     = 10
 	timeout            = 5 * time.Second
 	pipeline           = 256
+	mixedPipeline      = 4
 	putsPerTransaction = 100
 )
 
@@ -39,7 +42,7 @@ func now() int64 {
 	return t.Nano()
 }
 
-func open(endpoints string, session int) *etcd.Client {
+func open(endpoints string, session int) (*etcd.Client, etcd.LeaseID) {
 	// The keepalive settings are those of etcdctl. Without any, the client never leaves an unreachable member.
 	config := etcd.Config{Endpoints: strings.Split(endpoints, ","), Logger: zap.NewNop(),
 		DialKeepAliveTime: 2 * time.Second, DialKeepAliveTimeout: 6 * time.Second}
@@ -61,16 +64,20 @@ func open(endpoints string, session int) *etcd.Client {
 		}
 		fmt.Println("doubt", session, now())
 	}()
-	return client
+	return client, lease.ID
 }
 
 type tenant struct {
 	client      *etcd.Client
 	name, value string
 	keys        int
+	isRandom    bool
 }
 
 func (t tenant) key(number int) string {
+	if t.isRandom {
+		number = random.Int()
+	}
 	return fmt.Sprintf("%s/%016x", t.name, uint64(number%t.keys)*0x9e3779b97f4a7c15)
 }
 
@@ -82,13 +89,44 @@ func (t tenant) put(number int) {
 	}
 }
 
-// All keys share one lease, which is how etcd expires keys together.
-func (t tenant) expire(seconds int) {
-	lease := must(t.client.Grant(context.Background(), int64(seconds)))
+func (t tenant) get(number int) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if reply, err := t.client.Get(ctx, t.key(number)); err == nil && reply.Count == 1 {
+		fmt.Println("ok", number, now())
+	}
+}
+
+func (t tenant) mixed(number int) {
+	if number%10 < 7 {
+		t.get(number)
+	} else {
+		t.put(number)
+	}
+}
+
+func atRate(rate int, request func(int)) {
+	for i, begun := 0, time.Now(); ; i++ {
+		time.Sleep(time.Until(begun.Add(time.Duration(i) * time.Second / time.Duration(rate))))
+		go request(i)
+	}
+}
+
+func inFlight(count int, request func(int)) {
+	for i, slots := 0, make(chan bool, count); ; i++ {
+		slots <- true
+		go func() {
+			request(i)
+			<-slots
+		}()
+	}
+}
+
+func (t tenant) fill(options ...etcd.OpOption) {
 	for first := 0; first < t.keys; first += putsPerTransaction {
 		var puts []etcd.Op
 		for i := first; i < min(first+putsPerTransaction, t.keys); i++ {
-			puts = append(puts, etcd.OpPut(t.key(i), t.value, etcd.WithLease(lease.ID)))
+			puts = append(puts, etcd.OpPut(t.key(i), t.value, options...))
 		}
 		must(t.client.Txn(context.Background()).Then(puts...).Commit())
 		for i := range puts {
@@ -104,27 +142,30 @@ func main() {
 	number := func(i int) int { return must(strconv.Atoi(os.Args[i])) }
 	value := make([]byte, number(6))
 	must(rand.Read(value))
-	t := tenant{open(os.Args[1], 0), os.Args[2], string(value), number(7)}
+	mode := os.Args[3]
+	client, lease := open(os.Args[1], 0)
+	t := tenant{client, os.Args[2], string(value), number(7), mode == "get" || mode == "update" || mode == "mixed"}
 	for session := 1; session < number(4); session++ {
 		open(os.Args[1], session)
 	}
+	if mode == "hold" {
+		session := must(concurrency.NewSession(client, concurrency.WithLease(lease)))
+		must(0, concurrency.NewMutex(session, t.name+"-lock").Lock(context.Background()))
+	}
 	fmt.Println("ready", now())
-	switch os.Args[3] {
-	case "put":
-		for i, begun, rate := 0, time.Now(), time.Duration(number(5)); ; i++ {
-			time.Sleep(time.Until(begun.Add(time.Duration(i) * time.Second / rate)))
-			go t.put(i)
-		}
+	switch mode {
+	case "put", "hold", "update":
+		atRate(number(5), t.put)
+	case "get":
+		atRate(number(5), t.get)
 	case "saturate":
-		for i, slots := 0, make(chan bool, pipeline); ; i++ {
-			slots <- true
-			go func() {
-				t.put(i)
-				<-slots
-			}()
-		}
-	case "expire":
-		t.expire(number(8))
+		inFlight(pipeline, t.put)
+	case "mixed":
+		inFlight(mixedPipeline, t.mixed)
+	case "fill":
+		t.fill()
+	case "expire": // All keys share one lease, which is how etcd expires keys together.
+		t.fill(etcd.WithLease(must(client.Grant(context.Background(), int64(number(8)))).ID))
 	case "watch":
 		for range t.client.Watch(context.Background(), t.name+"/", etcd.WithPrefix()) {
 		}
