@@ -1,6 +1,5 @@
 #include "storage/disk/prefetch.h"
 
-#include "base/limits.h"
 #include "base/order.h"
 
 #include <stdbool.h>
@@ -9,14 +8,13 @@
 #include <unistd.h>
 
 enum {
-    REQUEST_BYTES_MAX = VXC_MIB,   /* larger requests are no faster */
     ADVICE_BYTES_MIN = 128 * 1024, /* that one MADV_WILLNEED reads, with Linux's default settings */
     PAGE_BYTES_MIN = 4096,
 };
 
 static bool is_cached(uintptr_t at, size_t size, size_t page_size)
 {
-    unsigned char pages[REQUEST_BYTES_MAX / PAGE_BYTES_MIN];
+    unsigned char pages[VXC_PREFETCH_REQUEST_BYTES_MAX / PAGE_BYTES_MIN];
     unsigned all = 1;
 
     if (mincore((void *)at, size, pages) != 0) {
@@ -42,8 +40,9 @@ void vxc_prefetch(const void *address, size_t size)
     const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
     const uintptr_t end = (uintptr_t)address + size;
 
-    for (uintptr_t at = (uintptr_t)address & ~(page_size - 1); at < end; at += REQUEST_BYTES_MAX) {
-        const size_t part = (size_t)vxc_min_u64(end - at, REQUEST_BYTES_MAX);
+    for (uintptr_t at = (uintptr_t)address & ~(page_size - 1); at < end;
+         at += VXC_PREFETCH_REQUEST_BYTES_MAX) {
+        const size_t part = (size_t)vxc_min_u64(end - at, VXC_PREFETCH_REQUEST_BYTES_MAX);
 
         if (!is_cached(at, part, page_size)) {
             request(at, part);

@@ -17,8 +17,20 @@
 
 /* ---- in the child: the sums ---- */
 
+/* Checks the digests of all objects at once, for rows in any order. Each generation of an object
+ * has an odd pseudorandom weight. Its header adds the weighted digest and its elements subtract
+ * their weighted checksums, which leaves 0. Generations that wait to be reclaimed weigh nothing. */
+struct balance {
+    struct vxc_buffer garbage;               /* the sorted keys of that database */
+    uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE]; /* of the last generation … */
+    uint64_t weight;                         /* … and its weight */
+    uint64_t sum;
+    bool inconclusive;
+};
+
 struct tally {
-    enum vxc_database db; /* of the row before; VXC_DB_COUNT at the start */
+    struct balance *balance; /* NULL if rows arrive in key order */
+    enum vxc_database db;    /* of the row before; VXC_DB_COUNT at the start */
     /* the object being walked */
     bool object_open;
     uint64_t object_id;
@@ -82,6 +94,49 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
     return 0;
 }
 
+static int compare_garbage(const void *a, const void *b)
+{
+    return memcmp(a, b, VXC_STORE_GARBAGE_KEY_SIZE);
+}
+
+static uint64_t weight_of(struct balance *b, enum vxc_database db, uint64_t id, uint64_t generation)
+{
+    if (b->key[0] != db || vxc_load_be64(b->key + 1) != id ||
+        vxc_load_be64(b->key + 9) != generation) {
+        const struct vxc_slice key = vxc_slice(b->key, sizeof b->key);
+
+        b->key[0] = (uint8_t)db;
+        vxc_store_be64(b->key + 1, id);
+        vxc_store_be64(b->key + 9, generation);
+        b->weight = vxc_row_checksum(VXC_DB_GARBAGE, key, vxc_slice(NULL, 0)) | 1;
+        if (b->garbage.size != 0 && bsearch(key.data, b->garbage.data, b->garbage.size / key.size,
+                                            key.size, compare_garbage) != NULL) {
+            b->weight = 0;
+        }
+    }
+    return b->weight;
+}
+
+static void balance_row(struct tally *t, struct vxc_slice key, struct vxc_slice body,
+                        uint64_t checksum)
+{
+    struct balance *b = t->balance;
+    const uint64_t id = vxc_load_be64(key.data);
+
+    if (key.size == VXC_ROW_OBJECT_ID_SIZE) {
+        const uint64_t digest = vxc_load_u64(body.data + VXC_ROW_DIGEST_OFFSET);
+        const uint64_t weight = weight_of(b, t->db, id, vxc_load_u64(body.data));
+
+        b->sum += weight * digest;
+        b->inconclusive = b->inconclusive || weight == 0;
+        t->sums.total += checksum + digest;
+    } else {
+        const uint64_t generation = vxc_load_be64(key.data + VXC_ROW_OBJECT_ID_SIZE);
+
+        b->sum -= weight_of(b, t->db, id, generation) * checksum;
+    }
+}
+
 static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_slice body,
                             uint64_t checksum, struct vxc_error *err)
 {
@@ -90,6 +145,10 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
     if (key.size != VXC_ROW_OBJECT_ID_SIZE && key.size < VXC_ROW_ELEMENT_KEY_MIN) {
         return vxc_error_set(err, VXC_ECORRUPT, "invalid row key (%zu bytes) in %s", key.size,
                              vxc_database_name(t->db));
+    }
+    if (t->balance != NULL) {
+        balance_row(t, key, body, checksum);
+        return 0;
     }
     id = vxc_load_be64(key.data);
     if (t->object_open && id != t->object_id) {
@@ -155,6 +214,10 @@ static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
     }
     if (t->db == VXC_DB_GARBAGE) {
         t->sums.local += checksum;
+        if (t->balance != NULL && key.size == VXC_STORE_GARBAGE_KEY_SIZE &&
+            vxc_buffer_append(&t->balance->garbage, key.data, key.size) != 0) {
+            return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+        }
     } else {
         t->sums.total += checksum;
     }
@@ -190,15 +253,30 @@ static int compare_sums(struct tally *t, const char *path, struct vxc_error *err
     return 0;
 }
 
+/* The name "garbage" sorts before those of the databases with objects. */
+static bool needs_order(void *data, struct vxc_slice database)
+{
+    const struct tally *t = data;
+
+    return t->balance == NULL || find_database(database) == VXC_DB_GARBAGE;
+}
+
 int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
                     struct vxc_error *err)
 {
-    struct tally t = {.db = VXC_DB_COUNT};
+    struct balance balance = {0};
+    struct tally t = {.balance = &balance, .db = VXC_DB_COUNT};
+    const struct vxc_pages_visitor visitor = {&t, on_row, needs_order};
     struct vxc_pages_meta meta;
     int rv = vxc_pages_read_meta(fd, path, &meta, err);
 
     if (rv == 0) {
-        rv = vxc_pages_walk(fd, path, &meta, &t, on_row, err);
+        rv = vxc_pages_walk(fd, path, &meta, &visitor, err);
+    }
+    vxc_buffer_free(&balance.garbage);
+    if (rv == 0 && (balance.sum != 0 || balance.inconclusive)) {
+        t = (struct tally){.db = VXC_DB_COUNT}; /* only key order can identify the object */
+        rv = vxc_pages_walk(fd, path, &meta, &visitor, err);
     }
     if (rv == 0) {
         rv = compare_sums(&t, path, err);

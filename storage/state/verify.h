@@ -1,6 +1,6 @@
 /* Verification of a state folder before it is opened: LMDB does not notice corruption, so the file
  * size is held against the meta page and a forked child walks every row, checks every checksum and
- * compares the sums with the stored digests. Death of the child by a signal is damage. */
+ * compares the sums with the stored digests. A crash of the child is corruption; a kill is not. */
 #ifndef VXC_STORAGE_STATE_VERIFY_H
 #define VXC_STORAGE_STATE_VERIFY_H
 
@@ -23,8 +23,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
 int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
                           struct vxc_error *err);
 
-/* The same for a file that this process has just written, and without a child: what it reads comes
- * from memory. `path` is for messages. */
+/* The same for a file that this process has just written, and without a child. `path` is for messages. */
 int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
                     struct vxc_error *err);
 

@@ -8,7 +8,10 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/machine.h"
 #include "base/memory.h"
+#include "storage/disk/prefetch.h"
+#include "storage/disk/sweep.h"
 
 /* LMDB 0.9, 64-bit, little-endian:
  *   page   number u64, pad u16, flags u16, lower u16, upper u16 (or u32 pages of an overflow run)
@@ -28,7 +31,7 @@ enum {
     META_TXNID_AT = META_LAST_AT + 8,
     META_SIZE = META_TXNID_AT + 8,
     META_PAGES = VXC_PAGES_META_COUNT,
-    META_TRIES_MAX = 8, /* a live file may be committed to between the reads of its meta pages */
+    META_TRIES_MAX = 1000, /* reads of the meta pages of a file that is being written */
     PAGE_BRANCH = 0x01,
     PAGE_LEAF = 0x02,
     PAGE_OVERFLOW = 0x04,
@@ -149,6 +152,23 @@ static int read_both(int fd, const char *path, uint8_t pages[META_PAGES][META_SI
     return rv;
 }
 
+/* A read can overlap a commit and return parts of two versions of a meta page. */
+static int read_stable(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
+                       uint64_t *page_size, struct vxc_error *err)
+{
+    uint8_t before[META_PAGES][META_SIZE];
+    int rv = read_both(fd, path, pages, page_size, err);
+
+    for (int tries = 0; rv == 0 && tries < META_TRIES_MAX; tries++) {
+        memcpy(before, pages, sizeof before);
+        rv = read_both(fd, path, pages, page_size, err);
+        if (memcmp(before, pages, sizeof before) == 0) {
+            return rv;
+        }
+    }
+    return rv != 0 ? rv : vxc_error_set(err, VXC_EBUSY, "%s: the file keeps changing; retry", path);
+}
+
 int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
                         struct vxc_error *err)
 {
@@ -157,6 +177,7 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
     uint64_t page_size = 0;
     struct stat info;
     int newer;
+    int rv;
 
     if (fstat(fd, &info) != 0) {
         return vxc_error_set(err, VXC_EIO, "%s: %s", path, strerror(errno));
@@ -164,25 +185,19 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
     if (info.st_size == 0) {
         return vxc_error_set(err, VXC_ECORRUPT, "%s: the file is empty", path);
     }
-    for (int tries = 0;; tries++) {
-        int rv = read_both(fd, path, pages, &page_size, err);
-
-        if (rv != 0) {
-            return rv;
-        }
-        txnids[0] = vxc_load_u64(pages[0] + META_TXNID_AT);
-        txnids[1] = vxc_load_u64(pages[1] + META_TXNID_AT);
-        newer = txnids[1] > txnids[0];
-        if (txnids[newer] - txnids[!newer] <= 1) {
-            break;
-        }
-        if (tries == META_TRIES_MAX) { /* LMDB writes them in turn */
-            return vxc_error_set(err, VXC_ECORRUPT,
-                                 "%s: offset %" PRIu64
-                                 ": the meta pages have nonconsecutive transaction ids %" PRIu64
-                                 " and %" PRIu64,
-                                 path, (uint64_t)newer * page_size, txnids[0], txnids[1]);
-        }
+    rv = read_stable(fd, path, pages, &page_size, err);
+    if (rv != 0) {
+        return rv;
+    }
+    txnids[0] = vxc_load_u64(pages[0] + META_TXNID_AT);
+    txnids[1] = vxc_load_u64(pages[1] + META_TXNID_AT);
+    newer = txnids[1] > txnids[0];
+    if (txnids[newer] - txnids[!newer] > 1) { /* LMDB writes them in turn */
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s: offset %" PRIu64
+                             ": the meta pages have nonconsecutive transaction ids %" PRIu64
+                             " and %" PRIu64,
+                             path, (uint64_t)newer * page_size, txnids[0], txnids[1]);
     }
     if (fstat(fd, &info) != 0) { /* a live file may have grown meanwhile */
         return vxc_error_set(err, VXC_EIO, "%s: %s", path, strerror(errno));
@@ -207,31 +222,39 @@ bool vxc_pages_complete(const struct vxc_pages_meta *meta)
 
 enum tree_kind { KIND_FREE, KIND_MAIN, KIND_NAMED };
 
+struct tree_walk {
+    enum tree_kind kind;
+    struct vxc_pages_tree tree;
+    struct vxc_slice name;
+    uint64_t from;    /* the page that describes it */
+    bool swept;       /* its rows are visited in file order */
+    uint64_t entries; /* met so far */
+};
+
 struct walk {
     const char *path;
     const struct vxc_pages_meta *meta;
-    const uint8_t *map;
+    const struct vxc_pages_visitor *visitor;
+    struct vxc_sweep_file file;
     uint64_t pages;  /* whole pages in the file */
     uint8_t *marks;  /* one bit per page number up to last_page: seen */
     uint64_t marked; /* count of seen pages */
-    void *data;
-    vxc_pages_row_cb on_row;
+    struct tree_walk trees[2 + VXC_LMDB_DATABASES_MAX]; /* free, main, named */
+    size_t tree_count;
+    struct vxc_sweep leaves; /* notes: the lower and the upper bound */
+    struct vxc_sweep values; /* notes: the key and the value's size (u32) */
     struct vxc_error *err;
 };
 
-/* What is being walked: a tree, and the position in it as a stack of branch pages. */
-struct tree_walk {
-    enum tree_kind kind;
-    const struct vxc_pages_tree *tree;
-    struct vxc_slice name;
-    uint64_t entries;          /* met so far */
-    struct vxc_slice previous; /* last key met */
-    bool begun;
-    struct {
-        const uint8_t *page;
-        unsigned next; /* child to visit next */
-    } stack[DEPTH_MAX];
+/* The separators around a leaf: lower <= key < upper. Empty at the ends of the tree. */
+struct bounds {
+    struct vxc_slice lower, upper;
 };
+
+static int out_of_memory(struct walk *w)
+{
+    return vxc_error_set(w->err, VXC_ENOMEM, "out of memory");
+}
 
 static int damaged(struct walk *w, uint64_t page, const char *what)
 {
@@ -260,12 +283,12 @@ static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t f
 
 static const uint8_t *page_at(const struct walk *w, uint64_t number)
 {
-    return w->map + number * w->meta->page_size;
+    return w->file.map + number * w->meta->page_size;
 }
 
 static uint64_t number_of(const struct walk *w, const uint8_t *page)
 {
-    return (uint64_t)(page - w->map) / w->meta->page_size;
+    return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
 
 static unsigned node_count(const uint8_t *page)
@@ -327,19 +350,18 @@ static int check_nodes(struct walk *w, enum tree_kind kind, const uint8_t *page,
     return 0;
 }
 
-/* A page of a tree at the given depth (1 = root), which `from` points to. */
-static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number, unsigned depth,
-                     uint64_t from, const uint8_t **page)
+/* Marks a page of a tree, without reading it. */
+static int claim_page(struct walk *w, uint64_t number, uint64_t from)
 {
-    unsigned expected = depth == t->tree->depth ? PAGE_LEAF : PAGE_BRANCH;
-    int rv = mark_pages(w, number, 1, from);
+    const int rv = mark_pages(w, number, 1, from);
 
-    if (rv != 0) {
-        return rv;
-    }
-    if (number >= w->pages) {
-        return damaged(w, number, "the file ends before this page");
-    }
+    return rv == 0 && number >= w->pages ? damaged(w, number, "the file ends before this page")
+                                         : rv;
+}
+
+static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number, unsigned expected,
+                     const uint8_t **page)
+{
     *page = page_at(w, number);
     if (vxc_load_u64(*page) != number) {
         return damaged(w, number, "wrong page number in the page header");
@@ -362,29 +384,33 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
     return vxc_slice_compare(a, b);
 }
 
-/* Finds the value of a leaf node, in the leaf or in its run of overflow pages. */
-static int read_value(struct walk *w, const uint8_t *node, uint64_t number, struct vxc_slice *value)
-{
-    struct vxc_slice key = node_key(node);
-    uint32_t size = vxc_load_u32(node);
-    const uint8_t *here = key.data + key.size;
-    uint64_t first;
-    uint64_t count;
+/* ---- notes: keys are copied, because their page may be evicted before the visit ---- */
 
-    if ((vxc_load_u16(node + 4) & NODE_BIG) == 0) {
-        *value = vxc_slice(here, size);
-        return 0;
-    }
-    first = vxc_load_u64(here);
-    if (first < META_PAGES || first > w->meta->last_page) {
-        return damaged(w, number, "reference to a page outside the file");
-    }
-    if (first >= w->pages) {
-        return damaged(w, first, "the file ends before this page");
-    }
+enum { NOTE_HEAD_SIZE = 3 }; /* index of the tree u8, key size u16 */
+
+static bool note_key(struct walk *w, struct vxc_sweep *sweep, const struct tree_walk *t,
+                     struct vxc_slice key)
+{
+    uint8_t head[NOTE_HEAD_SIZE] = {(uint8_t)(t - w->trees)};
+
+    vxc_store_u16(head + 1, (uint16_t)key.size);
+    return vxc_buffer_append(&sweep->notes, head, sizeof head) == 0 &&
+           vxc_buffer_append(&sweep->notes, key.data, key.size) == 0;
+}
+
+static struct vxc_slice noted_key(const uint8_t *note)
+{
+    return vxc_slice(note + NOTE_HEAD_SIZE, vxc_load_u16(note + 1));
+}
+
+/* ---- rows ---- */
+
+static int open_overflow(struct walk *w, uint64_t first, uint32_t size, struct vxc_slice *value)
+{
     const uint8_t *page = page_at(w, first);
     /* A value that shrinks in the transaction that wrote it keeps all its pages. */
-    count = vxc_load_u32(page + 12);
+    const uint64_t count = vxc_load_u32(page + 12);
+
     if (vxc_load_u64(page) != first ||
         (vxc_load_u16(page + 10) & ~(unsigned)PAGE_DIRTY) != PAGE_OVERFLOW ||
         count < vxc_pages_for_value(w->meta->page_size, size)) {
@@ -394,10 +420,8 @@ static int read_value(struct walk *w, const uint8_t *node, uint64_t number, stru
         return damaged(w, first, "the file ends inside an overflow page run");
     }
     *value = vxc_slice(page + PAGE_HEAD_SIZE, size);
-    return mark_pages(w, first, count, number);
+    return mark_pages(w, first, count, first);
 }
-
-static int walk_tree(struct walk *w, struct tree_walk *t, uint64_t from);
 
 static int visit_free(struct walk *w, struct vxc_slice key, struct vxc_slice value, uint64_t number)
 {
@@ -428,8 +452,6 @@ static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice 
                           struct vxc_slice value, uint64_t number)
 {
     struct vxc_pages_tree tree;
-    struct tree_walk *inner;
-    int rv;
 
     if (vxc_load_u16(node + 4) != NODE_TREE || value.size != TREE_SIZE) {
         return damaged(w, number, "corrupt database record");
@@ -438,183 +460,232 @@ static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice 
     if (tree.flags != 0) {
         return damaged(w, number, "unknown database flags");
     }
-    inner = vxc_calloc(1, sizeof *inner);
-    if (inner == NULL) {
-        return vxc_error_set(w->err, VXC_ENOMEM, "out of memory");
+    if (w->tree_count == sizeof w->trees / sizeof w->trees[0]) {
+        return damaged(w, number, "too many databases");
     }
-    inner->kind = KIND_NAMED;
-    inner->tree = &tree;
-    inner->name = key;
-    rv = walk_tree(w, inner, number);
-    vxc_free(inner);
-    return rv;
+    w->trees[w->tree_count++] = (struct tree_walk){
+        .kind = KIND_NAMED,
+        .tree = tree,
+        .name = key,
+        .from = number,
+        .swept = w->visitor->needs_order == NULL || !w->visitor->needs_order(w->visitor->data, key),
+    };
+    return 0;
 }
 
-static int visit_leaf_node(struct walk *w, struct tree_walk *t, const uint8_t *node,
-                           uint64_t number)
+static int visit_row(struct walk *w, const struct tree_walk *t, struct vxc_slice key,
+                     struct vxc_slice value, uint64_t number)
 {
-    struct vxc_slice key = node_key(node);
-    struct vxc_slice value;
-    int rv;
-
-    if (t->kind == KIND_FREE && key.size != 8) {
-        return damaged(w, number, "corrupt free page list");
-    }
-    if (t->kind != KIND_MAIN && (vxc_load_u16(node + 4) & ~(unsigned)NODE_BIG) != 0) {
-        return damaged(w, number, "unknown B-tree node flags");
-    }
-    if (t->begun && compare_keys(t, t->previous, key) >= 0) {
-        return damaged(w, number, "keys are out of order");
-    }
-    t->previous = key;
-    t->begun = true;
-    t->entries++;
-    rv = read_value(w, node, number, &value);
-    if (rv != 0) {
-        return rv;
-    }
-    switch (t->kind) {
-    case KIND_FREE:
+    if (t->kind == KIND_FREE) {
         return visit_free(w, key, value, number);
-    case KIND_MAIN:
-        return visit_database(w, node, key, value, number);
-    case KIND_NAMED:
-        break;
     }
-    rv = w->on_row(w->data, t->name, key, value, w->err);
-    if (rv != 0) {
+    if (w->visitor->on_row(w->visitor->data, t->name, key, value, w->err) != 0) {
         return vxc_error_prefix(w->err, "%s: offset %" PRIu64 " (page %" PRIu64 ")", w->path,
                                 number * w->meta->page_size, number);
     }
     return 0;
 }
 
-static int visit_leaf(struct walk *w, struct tree_walk *t, const uint8_t *page)
+static int visit_overflow(struct walk *w, const struct tree_walk *t, struct vxc_slice key,
+                          uint64_t first, uint32_t size)
 {
-    uint64_t number = number_of(w, page);
-    unsigned count = node_count(page);
+    struct vxc_slice value = {0};
+    const int rv = open_overflow(w, first, size, &value);
 
-    for (unsigned i = 0; i < count; i++) {
-        int rv = visit_leaf_node(w, t, node_at(page, i), number);
-
-        if (rv != 0) {
-            return rv;
-        }
-    }
-    return 0;
+    return rv != 0 ? rv : visit_row(w, t, key, value, first);
 }
 
-/* Keys below child i are at least its separator (the first has none): checked against the last key
- * met before the child, and its own first key against it afterwards, by the caller. */
-static int check_separator(struct walk *w, const struct tree_walk *t, const uint8_t *page,
-                           unsigned i)
+static int on_overflow(void *data, uint64_t first, const uint8_t *note)
 {
-    struct vxc_slice key = node_key(node_at(page, i));
+    struct walk *w = data;
+    const struct vxc_slice key = noted_key(note);
 
-    if (i == 0) {
-        return 0;
-    }
-    if (key.size == 0 || (t->kind == KIND_FREE && key.size != 8) || !t->begun ||
-        compare_keys(t, t->previous, key) >= 0) {
-        return damaged(w, number_of(w, page), "a B-tree separator is out of order");
-    }
-    return 0;
+    return visit_overflow(w, &w->trees[note[0]], key, first, vxc_load_u32(key.data + key.size));
 }
 
-/* The least key that the leaf about to be visited may hold: the nearest separator on the path. */
-static int check_first_key(struct walk *w, const struct tree_walk *t, unsigned levels,
-                           const uint8_t *leaf)
+/* Visits a row whose value is outside the leaf `number`, now or later. */
+static int reach_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
+                          uint64_t number)
 {
-    struct vxc_slice first = node_key(node_at(leaf, 0));
+    const struct vxc_slice key = node_key(node);
+    const uint32_t size = vxc_load_u32(node);
+    const uint64_t first = vxc_load_u64(key.data + key.size);
+    const uint64_t count = vxc_pages_for_value(w->meta->page_size, size);
+    const size_t note_at = w->values.notes.size;
 
-    if (t->kind == KIND_FREE && first.size != 8) {
-        return damaged(w, number_of(w, leaf), "corrupt free page list");
+    if (first < META_PAGES || first > w->meta->last_page) {
+        return damaged(w, number, "reference to a page outside the file");
     }
-    for (unsigned level = levels; level > 0; level--) {
-        unsigned child = t->stack[level - 1].next - 1;
-
-        if (child > 0) {
-            struct vxc_slice separator = node_key(node_at(t->stack[level - 1].page, child));
-
-            return compare_keys(t, first, separator) < 0
-                       ? damaged(w, number_of(w, leaf), "a row sorts before its B-tree separator")
-                       : 0;
-        }
+    if (first + count > w->pages) {
+        return damaged(w, first, "the file ends inside an overflow page run");
     }
-    return 0;
+    if (!t->swept) {
+        vxc_prefetch(page_at(w, first), (size_t)(count * w->meta->page_size));
+    }
+    if (!t->swept || vxc_sweep_claim_gap(&w->leaves, first, count)) {
+        return visit_overflow(w, t, key, first, size);
+    }
+    if (!note_key(w, &w->values, t, key) ||
+        vxc_buffer_append(&w->values.notes, node, sizeof size) != 0 ||
+        vxc_sweep_add(&w->values, first, count, note_at) != 0) {
+        return out_of_memory(w);
+    }
+    return vxc_sweep_is_due(&w->values) ? vxc_sweep_run(&w->values, w, on_overflow) : 0;
 }
 
-/* Depth first with an explicit stack of branch pages; leaves lie at the tree's depth. */
-static int descend(struct walk *w, struct tree_walk *t, uint64_t from)
+static int visit_leaf_node(struct walk *w, const struct tree_walk *t, const uint8_t *node,
+                           uint64_t number)
 {
-    unsigned levels = 0; /* branch pages on the stack */
-    uint64_t next = t->tree->root;
-    int rv;
+    const struct vxc_slice key = node_key(node);
+    const struct vxc_slice here =
+        vxc_slice(key.data + key.size, (size_t)node_value_size_here(node));
 
-    for (;;) {
-        const uint8_t *page = NULL;
-
-        rv = open_page(w, t, next, levels + 1, from, &page);
-        if (rv != 0) {
-            return rv;
-        }
-        if (levels + 1 < t->tree->depth) {
-            t->stack[levels].page = page;
-            t->stack[levels].next = 0;
-            levels++;
-        } else {
-            rv = check_first_key(w, t, levels, page);
-            if (rv == 0) {
-                rv = visit_leaf(w, t, page);
-            }
-            if (rv != 0) {
-                return rv;
-            }
-        }
-        while (levels > 0 && t->stack[levels - 1].next == node_count(t->stack[levels - 1].page)) {
-            levels--;
-        }
-        if (levels == 0) {
-            return 0;
-        }
-        page = t->stack[levels - 1].page;
-        rv = check_separator(w, t, page, t->stack[levels - 1].next);
-        if (rv != 0) {
-            return rv;
-        }
-        from = number_of(w, page);
-        next = node_child(node_at(page, t->stack[levels - 1].next++));
+    if (t->kind == KIND_MAIN) {
+        return visit_database(w, node, key, here, number);
+    }
+    switch (vxc_load_u16(node + 4)) {
+    case 0:
+        return visit_row(w, t, key, here, number);
+    case NODE_BIG:
+        return reach_overflow(w, t, node, number);
+    default:
+        return damaged(w, number, "unknown B-tree node flags");
     }
 }
 
-static int walk_tree(struct walk *w, struct tree_walk *t, uint64_t from)
-{
-    const struct vxc_pages_tree *tree = t->tree;
-    int rv;
+/* ---- leaves ---- */
 
-    if ((tree->root == VXC_PAGES_NONE) != (tree->entries == 0) ||
-        (tree->root == VXC_PAGES_NONE) != (tree->depth == 0) || tree->depth > DEPTH_MAX) {
-        return damaged(w, from, "corrupt B-tree descriptor");
+/* Neighbors share a bound, so this also proves the order of keys across leaves. */
+static int visit_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
+{
+    struct vxc_slice previous = {0};
+    const uint8_t *page = NULL;
+    int rv = open_page(w, t, number, PAGE_LEAF, &page);
+
+    for (unsigned i = 0; rv == 0 && i < node_count(page); i++) {
+        const uint8_t *node = node_at(page, i);
+        const struct vxc_slice key = node_key(node);
+
+        if (t->kind == KIND_FREE && key.size != 8) {
+            return damaged(w, number, "corrupt free page list");
+        }
+        if (i == 0 && bounds.lower.size != 0 && compare_keys(t, key, bounds.lower) < 0) {
+            return damaged(w, number, "a row sorts before its B-tree separator");
+        }
+        if (i > 0 && compare_keys(t, previous, key) >= 0) {
+            return damaged(w, number, "keys are out of order");
+        }
+        previous = key;
+        t->entries++;
+        rv = visit_leaf_node(w, t, node, number);
     }
-    if (tree->root == VXC_PAGES_NONE) {
-        return 0;
-    }
-    rv = descend(w, t, from);
-    if (rv == 0 && t->entries != tree->entries) {
-        rv = damaged(w, from, "the row count of a B-tree does not match its descriptor");
+    if (rv == 0 && bounds.upper.size != 0 && compare_keys(t, previous, bounds.upper) >= 0) {
+        return damaged(w, number, "a row sorts after the next B-tree separator");
     }
     return rv;
 }
 
+static int on_leaf(void *data, uint64_t number, const uint8_t *note)
+{
+    struct walk *w = data;
+    const struct vxc_slice lower = noted_key(note);
+
+    return visit_leaf(w, &w->trees[note[0]], number,
+                      (struct bounds){lower, noted_key(lower.data + lower.size)});
+}
+
+/* Visits a leaf, now or later. Its lower bound is usually the last note of the leaf before it. */
+static int reach_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
+{
+    struct vxc_sweep *leaves = &w->leaves;
+    size_t note_at = leaves->notes.size;
+
+    if (!t->swept) {
+        return visit_leaf(w, t, number, bounds);
+    }
+    if (note_at != 0 && bounds.lower.size != 0) {
+        note_at -= NOTE_HEAD_SIZE + bounds.lower.size;
+    } else if (!note_key(w, leaves, t, bounds.lower)) {
+        return out_of_memory(w);
+    }
+    if (!note_key(w, leaves, t, bounds.upper) || vxc_sweep_add(leaves, number, 1, note_at) != 0) {
+        return out_of_memory(w);
+    }
+    return vxc_sweep_is_due(leaves) ? vxc_sweep_run(leaves, w, on_leaf) : 0;
+}
+
+/* ---- trees ---- */
+
+/* Depth first with an explicit stack of branch pages; leaves lie at the tree's depth. */
+static int descend(struct walk *w, struct tree_walk *t)
+{
+    struct level {
+        const uint8_t *page;
+        unsigned child;
+    } stack[DEPTH_MAX];
+    unsigned levels = 0;
+    struct bounds bounds = {0};
+    uint64_t number = t->tree.root;
+    int rv = claim_page(w, number, t->from);
+
+    while (rv == 0) {
+        if (levels + 1 < t->tree.depth) {
+            stack[levels].child = 0;
+            rv = open_page(w, t, number, PAGE_BRANCH, &stack[levels++].page);
+        } else {
+            while (levels > 0 && ++stack[levels - 1].child >= node_count(stack[levels - 1].page)) {
+                levels--;
+            }
+            bounds = (struct bounds){.lower = bounds.upper};
+            if (levels == 0) {
+                return reach_leaf(w, t, number, bounds);
+            }
+            bounds.upper = node_key(node_at(stack[levels - 1].page, stack[levels - 1].child));
+            if (bounds.upper.size == 0 || (t->kind == KIND_FREE && bounds.upper.size != 8)) {
+                return damaged(w, number_of(w, stack[levels - 1].page), "invalid B-tree separator");
+            }
+            rv = reach_leaf(w, t, number, bounds);
+        }
+        if (rv == 0) {
+            const struct level *parent = &stack[levels - 1];
+
+            number = node_child(node_at(parent->page, parent->child));
+            rv = claim_page(w, number, number_of(w, parent->page));
+        }
+    }
+    return rv;
+}
+
+static int walk_tree(struct walk *w, struct tree_walk *t)
+{
+    const struct vxc_pages_tree *tree = &t->tree;
+
+    if ((tree->root == VXC_PAGES_NONE) != (tree->entries == 0) ||
+        (tree->root == VXC_PAGES_NONE) != (tree->depth == 0) || tree->depth > DEPTH_MAX) {
+        return damaged(w, t->from, "corrupt B-tree descriptor");
+    }
+    return tree->root == VXC_PAGES_NONE ? 0 : descend(w, t);
+}
+
 static int walk_all(struct walk *w)
 {
-    struct tree_walk main_tree = {.kind = KIND_MAIN, .tree = &w->meta->main};
-    struct tree_walk free_tree = {.kind = KIND_FREE, .tree = &w->meta->free};
-    uint64_t meta_page = w->meta->txnid & 1;
-    int rv = walk_tree(w, &free_tree, meta_page);
+    const uint64_t meta_page = w->meta->txnid & 1;
+    int rv;
 
-    if (rv == 0) {
-        rv = walk_tree(w, &main_tree, meta_page);
+    w->trees[0] = (struct tree_walk){.kind = KIND_FREE, .tree = w->meta->free, .from = meta_page};
+    w->trees[1] = (struct tree_walk){.kind = KIND_MAIN, .tree = w->meta->main, .from = meta_page};
+    w->tree_count = 2;
+    rv = walk_tree(w, &w->trees[0]);
+    w->file.credit_bytes += w->marked * w->meta->page_size; /* free pages are gaps */
+    for (size_t i = 1; rv == 0 && i < w->tree_count; i++) {
+        rv = walk_tree(w, &w->trees[i]);
+    }
+    rv = rv != 0 ? rv : vxc_sweep_run(&w->leaves, w, on_leaf);
+    rv = rv != 0 ? rv : vxc_sweep_run(&w->values, w, on_overflow);
+    for (const struct tree_walk *t = w->trees; rv == 0 && t < w->trees + w->tree_count; t++) {
+        if (t->entries != t->tree.entries) {
+            rv = damaged(w, t->from, "the row count of a B-tree does not match its descriptor");
+        }
     }
     if (rv == 0 && w->marked + META_PAGES != w->meta->last_page + 1) {
         rv = damaged(w, meta_page, "some pages are neither in use nor free");
@@ -622,11 +693,29 @@ static int walk_all(struct walk *w)
     return rv;
 }
 
-int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, void *data,
-                   vxc_pages_row_cb on_row, struct vxc_error *err)
+/* If the file fits in memory, nothing is read twice, so gaps and the kernel's read-ahead are free.
+ * Otherwise the initial and the earned credit limit the walk to 1.35 times the file. */
+static void plan_reads(struct walk *w, void *map)
+{
+    const uint64_t size = w->meta->file_size;
+    const uint64_t memory = vxc_machine_memory();
+    const bool fits = vxc_prefetch_fits(size, memory);
+
+    w->file = (struct vxc_sweep_file){.map = map,
+                                      .page_size = w->meta->page_size,
+                                      .memory_bytes = memory,
+                                      .credit_bytes = fits ? size : size / 10};
+    w->leaves.file = w->values.file = &w->file;
+    if (!fits) {
+        (void)madvise(map, (size_t)size, MADV_RANDOM); /* advice only */
+    }
+}
+
+int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta,
+                   const struct vxc_pages_visitor *visitor, struct vxc_error *err)
 {
     const size_t size = (size_t)meta->file_size;
-    struct walk w = {.path = path, .meta = meta, .data = data, .on_row = on_row, .err = err};
+    struct walk w = {.path = path, .meta = meta, .visitor = visitor, .err = err};
     void *map;
     int rv;
 
@@ -644,10 +733,11 @@ int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, 
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: mmap: %s", path,
                              strerror(errno));
     }
-    (void)madvise(map, size, MADV_WILLNEED); /* advice only */
-    w.map = map;
+    plan_reads(&w, map);
     w.marks = vxc_calloc((size_t)(meta->last_page / 8 + 1), 1);
-    rv = w.marks == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : walk_all(&w);
+    rv = w.marks == NULL ? out_of_memory(&w) : walk_all(&w);
+    vxc_sweep_deinit(&w.leaves);
+    vxc_sweep_deinit(&w.values);
     vxc_free(w.marks);
     (void)munmap(map, size);
     return rv;

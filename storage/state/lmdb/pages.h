@@ -2,8 +2,8 @@
  *
  * vxc_pages_read_meta() judges the two meta pages; vxc_pages_walk() follows both trees from the
  * newer one and checks everything that LMDB relies on: page numbers, types and depths, node bounds,
- * key order, entry counts, and that every page is used at most once or free, never both. Rows are
- * handed out in LMDB's order. The file is read through a private mapping: do it in a child
+ * key order, entry counts, and that every page is used at most once or free, never both. Branch pages
+ * are read in key order, and leaves and large values in file order. The file is read through a private mapping: do it in a child
  * (verify.c), for a disk that fails answers with a signal. The format is that of liblmdb 0.9 on a
  * 64-bit little-endian machine; docs/reference/format.md says where its fields are.
  */
@@ -67,8 +67,16 @@ bool vxc_pages_complete(const struct vxc_pages_meta *meta);
 typedef int (*vxc_pages_row_cb)(void *data, struct vxc_slice database, struct vxc_slice key,
                                 struct vxc_slice value, struct vxc_error *err);
 
-/* Walks all named databases in order of name. VXC_ECORRUPT with the offset of the page. */
-int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, void *data,
-                   vxc_pages_row_cb on_row, struct vxc_error *err);
+struct vxc_pages_visitor {
+    void *data;
+    vxc_pages_row_cb on_row;
+    /* Whether the rows of a database must arrive in key order, and before those of databases with
+     * greater names. That is slow for a large one. NULL = none must. */
+    bool (*needs_order)(void *data, struct vxc_slice database);
+};
+
+/* Walks all named databases. VXC_ECORRUPT with the offset of the page. */
+int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta,
+                   const struct vxc_pages_visitor *visitor, struct vxc_error *err);
 
 #endif

@@ -38,8 +38,9 @@ static uint64_t fold(uint64_t hash, const void *key, size_t key_size, const void
                      size_t value_size)
 {
     const uint64_t last = value_size == 0 ? 0 : ((const uint8_t *)value)[value_size - 1];
+    uint64_t row = ((vxc_load_u64(key) * 31 + key_size) * 31 + value_size) * 31 + last;
 
-    return (((hash * 31 + vxc_load_u64(key)) * 31 + key_size) * 31 + value_size) * 31 + last;
+    return hash + random_below(&row, SIZE_MAX); /* independent of the order of rows */
 }
 
 static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
@@ -72,15 +73,16 @@ static uint64_t hash_by_lmdb(const struct workload *w)
     return hash;
 }
 
-static int walk(const struct workload *w, struct vxc_pages_meta *meta, uint64_t *hash,
+static int walk(const struct workload *w, struct vxc_pages_meta *meta, void *hash,
                 struct vxc_error *err)
 {
+    const struct vxc_pages_visitor visitor = {.data = hash, .on_row = on_row};
     int fd;
     int rv;
 
     assert_lmdb(mdb_env_get_fd(w->env, &fd));
     rv = vxc_pages_read_meta(fd, "data.mdb", meta, err);
-    return rv != 0 ? rv : vxc_pages_walk(fd, "data.mdb", meta, hash, on_row, err);
+    return rv != 0 ? rv : vxc_pages_walk(fd, "data.mdb", meta, &visitor, err);
 }
 
 static struct vxc_pages_meta verify(const struct workload *w)

@@ -1,0 +1,133 @@
+#include "storage/disk/sweep.h"
+
+#include "base/order.h"
+#include "storage/disk/prefetch.h"
+
+#include <stdlib.h>
+
+enum {
+    REQUESTS_MAX = 4,           /* in flight; other users of the disk wait behind them */
+    GAP_BYTES_MAX = 128 * 1024, /* take about as long as another request */
+    CREDIT_DIVISOR = 4,
+    MEMORY_DIVISOR = 6,         /* with short keys, enough for a state of ten times the memory */
+    QUEUED_BYTES_MAX = 1 << 30, /* the offset of a note has 32 bits */
+    SORTED_RANGES_MAX = 16384,  /* if so many arrive in order, collecting more gains nothing */
+};
+
+struct range {
+    uint64_t page;
+    uint32_t count;
+    uint32_t note_at;
+};
+
+struct request {
+    uint64_t first, end; /* pages */
+    size_t ranges_end;
+};
+
+static struct range *ranges_of(const struct vxc_sweep *sweep)
+{
+    return (void *)sweep->ranges.data;
+}
+
+static size_t count_of(const struct vxc_sweep *sweep)
+{
+    return sweep->ranges.size / sizeof(struct range);
+}
+
+int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t note_at)
+{
+    const struct range range = {page, (uint32_t)count, (uint32_t)note_at};
+
+    if (count_of(sweep) > 0 && page < ranges_of(sweep)[count_of(sweep) - 1].page) {
+        sweep->unsorted = true;
+    }
+    return vxc_buffer_append(&sweep->ranges, &range, sizeof range);
+}
+
+bool vxc_sweep_is_due(const struct vxc_sweep *sweep)
+{
+    return (!sweep->unsorted && count_of(sweep) >= SORTED_RANGES_MAX) ||
+           sweep->ranges.size + sweep->notes.size >=
+               vxc_min_u64(sweep->file->memory_bytes / MEMORY_DIVISOR, QUEUED_BYTES_MAX);
+}
+
+static int compare_ranges(const void *left, const void *right)
+{
+    const struct range *a = left, *b = right;
+
+    return (a->page > b->page) - (a->page < b->page);
+}
+
+/* Starts to read the range at `index` and those that follow closely. */
+static struct request submit(struct vxc_sweep *sweep, size_t index)
+{
+    struct vxc_sweep_file *file = sweep->file;
+    const struct range *ranges = ranges_of(sweep);
+    const uint64_t first = ranges[index].page;
+    uint64_t end = first;
+
+    for (; index < count_of(sweep); index++) {
+        const struct range *next = &ranges[index];
+        const uint64_t gap = (vxc_max_u64(next->page, end) - end) * file->page_size;
+        const uint64_t size = (next->page + next->count - first) * file->page_size;
+
+        if (end > first && (gap > vxc_min_u64(file->credit_bytes, GAP_BYTES_MAX) ||
+                            size > VXC_PREFETCH_REQUEST_BYTES_MAX)) {
+            break;
+        }
+        file->credit_bytes -= gap;
+        file->credit_bytes += next->count * file->page_size / CREDIT_DIVISOR;
+        end = next->page + next->count;
+    }
+    vxc_prefetch(file->map + first * file->page_size, (size_t)((end - first) * file->page_size));
+    return (struct request){first, end, index};
+}
+
+int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit)
+{
+    struct range *ranges = ranges_of(sweep);
+    const size_t count = count_of(sweep);
+    struct request ring[REQUESTS_MAX];
+    size_t submitted = 0, visited = 0; /* ranges */
+    int rv = 0;
+
+    if (sweep->unsorted) {
+        qsort(ranges, count, sizeof *ranges, compare_ranges);
+    }
+    for (size_t head = 0, tail = 0; rv == 0 && visited < count; head++) {
+        const struct request *request = &ring[head % REQUESTS_MAX];
+
+        for (; tail < head + REQUESTS_MAX && submitted < count; tail++) {
+            ring[tail % REQUESTS_MAX] = submit(sweep, submitted);
+            submitted = ring[tail % REQUESTS_MAX].ranges_end;
+        }
+        sweep->first = request->first;
+        sweep->end = request->end;
+        for (; rv == 0 && visited < request->ranges_end; visited++) {
+            rv = on_visit(data, ranges[visited].page, sweep->notes.data + ranges[visited].note_at);
+        }
+    }
+    vxc_buffer_clear(&sweep->ranges);
+    vxc_buffer_clear(&sweep->notes);
+    sweep->unsorted = false;
+    sweep->first = sweep->end = 0;
+    return rv;
+}
+
+bool vxc_sweep_claim_gap(struct vxc_sweep *sweep, uint64_t page, uint64_t count)
+{
+    const uint64_t bytes = count * sweep->file->page_size;
+
+    if (page < sweep->first || page + count > sweep->end) {
+        return false;
+    }
+    sweep->file->credit_bytes += bytes + bytes / CREDIT_DIVISOR;
+    return true;
+}
+
+void vxc_sweep_deinit(struct vxc_sweep *sweep)
+{
+    vxc_buffer_free(&sweep->ranges);
+    vxc_buffer_free(&sweep->notes);
+}

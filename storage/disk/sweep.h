@@ -1,0 +1,45 @@
+/* Visiting scattered pages of a mapped file in file order.
+ *
+ * The caller queues ranges of pages in any order, each with a note. A run sorts them and reads them
+ * in large requests, a few ahead of the visits. A request includes short gaps between ranges while
+ * there is credit for them; each visited page earns a quarter of a page. */
+#ifndef VXC_STORAGE_DISK_SWEEP_H
+#define VXC_STORAGE_DISK_SWEEP_H
+
+#include "base/bytes.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Shared by the sweeps of one pass. */
+struct vxc_sweep_file {
+    const uint8_t *map;
+    uint64_t page_size;    /* bytes */
+    uint64_t memory_bytes; /* that the process may use */
+    uint64_t credit_bytes;
+};
+
+/* Initialize with `file` and zeros. */
+struct vxc_sweep {
+    struct vxc_sweep_file *file;
+    struct vxc_buffer notes; /* the caller appends to it; a run clears it */
+    /* private */
+    struct vxc_buffer ranges;
+    bool unsorted;
+    uint64_t first, end; /* pages of the request that is being visited */
+};
+
+/* A result other than 0 ends the run. */
+typedef int (*vxc_sweep_visit_cb)(void *data, uint64_t page, const uint8_t *note);
+
+/* `note_at` is an offset in `notes`. VXC_ENOMEM. */
+int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t note_at);
+/* Whether to run before more is added. This bounds the sweep's memory. */
+bool vxc_sweep_is_due(const struct vxc_sweep *sweep);
+int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit);
+/* Whether these pages have just been read as a gap. If so, the caller uses them now, and their
+ * credit is refunded. */
+bool vxc_sweep_claim_gap(struct vxc_sweep *sweep, uint64_t page, uint64_t count);
+void vxc_sweep_deinit(struct vxc_sweep *sweep);
+
+#endif
