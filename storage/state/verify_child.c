@@ -84,6 +84,13 @@ static bool read_verdict(int in, struct verdict *verdict)
     return true;
 }
 
+/* Corrupt data and read errors can only cause these signals. */
+static bool is_crash(int number)
+{
+    return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE ||
+           number == SIGILL;
+}
+
 static int judge(pid_t child, int in, const char *path, struct vxc_verify_report *report,
                  struct vxc_error *err)
 {
@@ -94,9 +101,13 @@ static int judge(pid_t child, int in, const char *path, struct vxc_verify_report
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     if (WIFSIGNALED(status)) {
-        return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s: the verification process was killed by signal %d (%s)", path,
-                             WTERMSIG(status), strsignal(WTERMSIG(status)));
+        const int number = WTERMSIG(status);
+
+        return vxc_error_set(err, is_crash(number) ? VXC_ECORRUPT : VXC_EIO,
+                             "%s: the verification process was killed by signal %d (%s)%s", path,
+                             number, strsignal(number),
+                             number == SIGKILL ? "; if by the OOM killer, raise the memory limit"
+                                               : "");
     }
     if (!whole || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         return vxc_error_set(err, VXC_EIO, "%s: the verification process exited without a result",
