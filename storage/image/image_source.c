@@ -91,12 +91,8 @@ static int describe(struct vxc_image_source *s, struct vxc_image_info *info, str
         rv = read_meta(txn, s->store->dbis[VXC_DB_META], info, err);
         rv = rv != 0 ? vxc_error_prefix(err, "%s/data.mdb", s->store->path) : 0;
     }
-    if (rv != 0) {
-        mdb_txn_abort(txn);
-        return rv;
-    }
-    s->walk = vxc_verify_walk_begin(s->store, txn);
-    return s->walk != NULL ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    mdb_txn_abort(txn);
+    return rv;
 }
 
 /* ---- all of it ---- */
@@ -115,24 +111,5 @@ int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *sto
     rv = describe(source, info, err);
     rv = rv != 0 ? rv : vxc_store_copy_begin(&source->copy, store, err);
     (void)pthread_mutex_unlock(&store->gate);
-    if (rv != 0) {
-        vxc_image_source_close(source);
-    }
     return rv;
-}
-
-int vxc_image_source_read(struct vxc_image_source *source, void *data, size_t size, size_t *got,
-                          struct vxc_error *err)
-{
-    const int rv = vxc_store_copy_read(&source->copy, data, size, got, err);
-
-    /* The rows keep pace with the copy, so both find the same pages in the page cache. */
-    return rv != 0 ? rv : vxc_verify_walk_on(source->walk, *got == size ? size : UINT64_MAX, err);
-}
-
-void vxc_image_source_close(struct vxc_image_source *source)
-{
-    vxc_store_copy_end(&source->copy);
-    vxc_verify_walk_end(source->walk);
-    source->walk = NULL;
 }

@@ -7,7 +7,7 @@
  * milliseconds.
  *
  * Memory: two buffers of 1 MiB in LMDB, and a pipe of 1 MiB. The copy's read transaction pins pages
- * until close. Not thread-safe; may be used on any thread beside the store's own commits.
+ * until it ends. Not thread-safe; may be used on any thread beside the store's own commits.
  */
 #ifndef VXC_STORAGE_IMAGE_IMAGE_SOURCE_H
 #define VXC_STORAGE_IMAGE_IMAGE_SOURCE_H
@@ -19,22 +19,13 @@ struct vxc_image_source {
     struct vxc_store *store; /* borrowed */
     uint64_t size;           /* bytes that the copy will have, about: for progress */
     struct vxc_store_copy copy;
-    struct vxc_verify_walk *walk; /* over the same commit */
 };
 
 /* Puts index, term, counts … of the last commit into *info, all but cluster, node and time, and
  * begins to copy it. Tells progress (VXC_IMAGE_BEGINNING) before. VXC_ECORRUPT, VXC_ECANCELED, and
- * what LMDB says. On failure there is nothing to close. */
+ * what LMDB says. On success, read and end `copy`. */
 int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *store,
                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
                           struct vxc_error *err);
-
-/* The next bytes of the copy: all `size` of them unless it ends before; 0 at its end. LMDB copies
- * pages without looking at them, so the rows are verified alongside: VXC_ECORRUPT. */
-int vxc_image_source_read(struct vxc_image_source *source, void *data, size_t size, size_t *got,
-                          struct vxc_error *err);
-
-/* Ends the copy, also in the middle. May be called at any time. */
-void vxc_image_source_close(struct vxc_image_source *source);
 
 #endif

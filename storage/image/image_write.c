@@ -89,7 +89,7 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
         if (w->info.chunks > UINT32_MAX) {
             return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for a snapshot", w->aside->path);
         }
-        rv = vxc_image_source_read(&w->source, w->raw, w->info.chunk_size, &size, err);
+        rv = vxc_store_copy_read(&w->source.copy, w->raw, w->info.chunk_size, &size, err);
         if (rv == 0 && size > 0) {
             rv = put_chunk(w, (uint32_t)size, err);
             rv = rv != 0 ? rv : tell_written(w, w->source.size, err);
@@ -136,7 +136,7 @@ static int write_part(struct writer *w, struct vxc_error *err)
     }
     rv = put_header(w, err);
     rv = rv != 0 ? rv : put_chunks(w, err);
-    vxc_image_source_close(&w->source);
+    vxc_store_copy_end(&w->source.copy);
     rv = rv != 0 ? rv : put_trailer(w, err);
     return rv != 0 ? rv : vxc_aside_flush(w->aside, err);
 }

@@ -104,6 +104,8 @@ void vxc_store_close_env(struct vxc_store *store)
         vxc_store_wait_no_more(store->path);
     }
     vxc_store_free_cursors(store);
+    vxc_read_ahead_deinit(&store->read_ahead);
+    vxc_read_ahead_deinit(&store->writer.read_ahead);
     if (store->reader != NULL) {
         mdb_txn_abort(store->reader);
         store->reader = NULL;
@@ -329,6 +331,8 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
     if (rv == 0) {
         vxc_store_guard_lock(store->path);
         set_close_on_exec(store->env);
+        vxc_read_ahead_init(&store->read_ahead, store->env);
+        vxc_read_ahead_init(&store->writer.read_ahead, store->env);
         rv = open_databases(store, err);
     }
     /* The reader keeps its slot, so later reads on the loop thread need no mutex. */

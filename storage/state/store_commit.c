@@ -7,6 +7,11 @@
 
 enum { ROW_OVERHEAD_BYTES = 16 }; /* that a row adds to its page beyond key and value, at most */
 
+enum {
+    RECLAIM_AHEAD_PAGES = 256, /* few enough to stay cached until they are deleted */
+    RECLAIM_AHEAD_VALUE_BYTES_MAX = 32 * 1024, /* for a larger one, a page fault is cheaper */
+};
+
 /* One LMDB transaction under way. The cursor walks the databases in the order of the sorted
  * changes, so that every leaf page is visited once. */
 struct commit {
@@ -339,6 +344,39 @@ static int commit_object(struct commit *c, const struct vxc_store_change *change
 
 /* ---- garbage ---- */
 
+static bool has_prefix(MDB_val key, struct vxc_slice prefix)
+{
+    return key.mv_size >= prefix.size && memcmp(key.mv_data, prefix.data, prefix.size) == 0;
+}
+
+/* Reads the pages of the next rows, and returns how many rows that were. The deleting cursor cannot
+ * do so, because it sees only copies of pages. Freeing a value reads only its first page. */
+static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix,
+                               size_t budget)
+{
+    struct vxc_read_ahead *ahead = &c->store->writer.read_ahead;
+    const uint64_t end = ahead->pages + RECLAIM_AHEAD_PAGES;
+    const void *leaf = NULL;
+    MDB_cursor *cursor;
+    MDB_val k = to_val(prefix), v;
+    size_t rows = 1;
+
+    if (mdb_cursor_open(c->txn, dbi, &cursor) != 0) {
+        return budget;
+    }
+    if (mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE) == 0) {
+        for (leaf = k.mv_data; rows < budget && ahead->pages < end; rows++) {
+            if (mdb_cursor_get(cursor, &k, &v, MDB_NEXT) != 0 || !has_prefix(k, prefix)) {
+                break;
+            }
+            v.mv_size = v.mv_size <= RECLAIM_AHEAD_VALUE_BYTES_MAX ? v.mv_size : 0;
+            vxc_read_ahead_step(ahead, &leaf, k, v);
+        }
+    }
+    mdb_cursor_close(cursor);
+    return rows;
+}
+
 /* Deletes rows whose key begins with prefix, at most *budget; *emptied when none is left. */
 static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix, size_t *budget,
                           bool *emptied)
@@ -346,6 +384,7 @@ static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix
     MDB_cursor *cursor;
     MDB_val k = to_val(prefix);
     MDB_val v;
+    size_t prefetched = 0; /* rows */
     int rc = mdb_cursor_open(c->txn, dbi, &cursor);
 
     *emptied = false;
@@ -354,13 +393,17 @@ static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix
     }
     rc = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0) {
-        if (k.mv_size < prefix.size || memcmp(k.mv_data, prefix.data, prefix.size) != 0) {
+        if (!has_prefix(k, prefix)) {
             rc = MDB_NOTFOUND;
             break;
         }
         if (*budget == 0) {
             break;
         }
+        if (prefetched == 0) {
+            prefetched = prefetch_garbage(c, dbi, prefix, *budget);
+        }
+        prefetched--;
         (*budget)--;
         c->pages++;
         rc = mdb_cursor_del(cursor, 0);

@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 enum {
-    PIPE_SIZE = 1024 * 1024
-}; /* bytes; what LMDB writes at a time, the most without privilege */
+    PIPE_SIZE = 1024 * 1024,    /* bytes; what LMDB writes at a time, the most without privilege */
+    LEAD_BYTES = 4 * PIPE_SIZE, /* of the walk; more than the pipe and LMDB's two buffers hold */
+};
 
 static int failed(const struct vxc_store_copy *copy, int rc, struct vxc_error *err)
 {
@@ -65,17 +66,37 @@ static int await(const struct vxc_store_copy *copy, struct vxc_error *err)
     return 0;
 }
 
+static int begin_walk(struct vxc_store_copy *copy, struct vxc_error *err)
+{
+    MDB_txn *txn;
+    const int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &txn);
+
+    if (rc != 0) {
+        return failed(copy, rc, err);
+    }
+    copy->walk = vxc_verify_walk_begin(copy->store, txn);
+    return copy->walk != NULL ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
+}
+
+/* A closed pipe ends the copy at its next write: LMDB takes the SIGPIPE on its own thread. */
+static void stop(struct vxc_store_copy *copy)
+{
+    if (copy->from >= 0) {
+        (void)close(copy->from);                /* was only read from */
+        (void)pthread_join(copy->thread, NULL); /* fails for no thread of ours */
+        copy->from = -1;
+    }
+}
+
 int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                          struct vxc_error *err)
 {
     int rv;
 
     *copy = (struct vxc_store_copy){.store = store, .from = -1};
-    rv = start(copy, err);
-    if (rv != 0) {
-        return rv;
-    }
-    rv = await(copy, err);
+    rv = begin_walk(copy, err);
+    rv = rv != 0 ? rv : start(copy, err);
+    rv = rv != 0 ? rv : await(copy, err);
     if (rv != 0) {
         vxc_store_copy_end(copy);
     }
@@ -87,7 +108,11 @@ int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, si
 {
     uint8_t *to = data;
     size_t done = 0;
+    const int rv = vxc_verify_walk_to(copy->walk, copy->offset + size + LEAD_BYTES, err);
 
+    if (rv != 0) {
+        return rv;
+    }
     while (done < size && copy->from >= 0) {
         const ssize_t n = read(copy->from, to + done, size - done);
 
@@ -100,21 +125,19 @@ int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, si
         done += n < 0 ? 0 : (size_t)n;
     }
     if (done < size && copy->from >= 0) { /* it has ended: by itself, or because it failed */
-        vxc_store_copy_end(copy);
+        stop(copy);
         if (copy->rc != 0) {
             return failed(copy, copy->rc, err);
         }
     }
     *got = done;
-    return 0;
+    copy->offset += done;
+    return done < size ? vxc_verify_walk_to(copy->walk, UINT64_MAX, err) : 0;
 }
 
-/* A closed pipe ends the copy at its next write: LMDB takes the SIGPIPE on its own thread. */
 void vxc_store_copy_end(struct vxc_store_copy *copy)
 {
-    if (copy->from >= 0) {
-        (void)close(copy->from);                /* was only read from */
-        (void)pthread_join(copy->thread, NULL); /* fails for no thread of ours */
-        copy->from = -1;
-    }
+    stop(copy);
+    vxc_verify_walk_end(copy->walk);
+    copy->walk = NULL;
 }

@@ -2,7 +2,10 @@
  *
  * LMDB copies itself on a thread of its own into a pipe, so that whoever reads the other end says
  * how fast it goes, where the bytes go, and when it is enough. The copy's read transaction pins
- * pages until the end. */
+ * pages until the end.
+ *
+ * LMDB neither checks nor prefetches the pages. A walk over the same commit does both, on the
+ * reader's thread and slightly ahead of LMDB. */
 #ifndef VXC_STORAGE_STATE_STORE_COPY_H
 #define VXC_STORAGE_STATE_STORE_COPY_H
 
@@ -16,6 +19,8 @@ struct vxc_store_copy {
     int from;                /* the pipe; -1 = nothing is under way */
     int to;                  /* the thread's, which closes it */
     int rc;                  /* how the copy ended, in LMDB's words; the thread's until joined */
+    struct vxc_verify_walk *walk;
+    uint64_t offset; /* bytes read so far */
 };
 
 /* Begins to copy the last commit. It returns when the first bytes are there: until then the caller
@@ -23,7 +28,7 @@ struct vxc_store_copy {
 int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                          struct vxc_error *err);
 
-/* The next bytes: all `size` of them unless it ends before; 0 at its end. */
+/* The next bytes: all `size` of them unless it ends before; 0 at its end. VXC_ECORRUPT. */
 int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
                         struct vxc_error *err);
 

@@ -12,6 +12,7 @@
 #include "storage/state/lmdb/lock_guard.h"
 #include "storage/state/lmdb/readers.h"
 #include "storage/state/lmdb/usage.h"
+#include "storage/state/read_ahead.h"
 #include "storage/state/store.h"
 
 /* Rows of the store itself in `meta`; all other rows there belong to src/fsm. */
@@ -71,6 +72,7 @@ struct vxc_store_writer {
     uint64_t compact_pause_ms;
     bool compacts_first; /* the pending commit has asked for this one */
     struct vxc_store_holes holes;
+    struct vxc_read_ahead read_ahead; /* for reclaiming */
 };
 
 /* A smaller copy of the file waits for the loop thread to put it in its place. */
@@ -105,6 +107,7 @@ struct vxc_store {
     MDB_txn *reader; /* begun once, then reset and renewed */
     bool reading;
     struct vxc_store_cursor *idle_cursors;
+    struct vxc_read_ahead read_ahead; /* of all cursors: a long scan opens one in each turn */
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
     uint64_t digest;
@@ -240,8 +243,9 @@ struct vxc_verify_walk;
 
 /* Takes over the read transaction, also when it returns NULL for lack of memory. */
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);
-/* Checks the next rows, about `bytes` of them, and the digests after the last. VXC_ECORRUPT. */
-int vxc_verify_walk_on(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
+/* Checks the rows in about the first `bytes` of LMDB's compact copy, and the digests after the last
+ * row. VXC_ECORRUPT. */
+int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
 /* NULL is fine. */
 void vxc_verify_walk_end(struct vxc_verify_walk *walk);
 

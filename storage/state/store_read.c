@@ -12,6 +12,7 @@ struct vxc_store_cursor {
     struct vxc_row_key prefix;
     struct vxc_row_key from;
     uint64_t renewals; /* of the environment before it was made: another one has no such cursor */
+    const void *leaf;  /* see vxc_read_ahead_step() */
     bool begun;
 };
 
@@ -150,6 +151,7 @@ int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct 
 int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
                           struct vxc_slice *body, struct vxc_error *err)
 {
+    const bool steps = cursor->begun;
     MDB_val k;
     MDB_val v;
     int rc;
@@ -158,7 +160,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
     if (cursor->cursor == NULL) {
         return VXC_ENOTFOUND;
     }
-    if (cursor->begun) {
+    if (steps) {
         rc = mdb_cursor_get(cursor->cursor, &k, &v, MDB_NEXT);
     } else if (cursor->from.size == 0) {
         rc = mdb_cursor_get(cursor->cursor, &k, &v, MDB_FIRST);
@@ -176,6 +178,11 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
     if (k.mv_size < cursor->prefix.size ||
         memcmp(k.mv_data, cursor->prefix.data, cursor->prefix.size) != 0) {
         return VXC_ENOTFOUND;
+    }
+    if (steps) {
+        vxc_read_ahead_step(&cursor->store->read_ahead, &cursor->leaf, k, v);
+    } else {
+        cursor->leaf = k.mv_data;
     }
     *key = vxc_slice(k.mv_data, (size_t)k.mv_size);
     return read_value(cursor->store, cursor->db, *key, v, body, err);

@@ -1,6 +1,7 @@
 #include "storage/state/verify.h"
 
 #include "base/memory.h"
+#include "base/order.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "storage/disk/prefetch.h"
 #include "storage/state/lmdb/pages.h"
 #include "storage/state/store_internal.h"
 
@@ -294,8 +296,28 @@ struct vxc_verify_walk {
     const struct vxc_store *store;
     MDB_txn *txn;
     MDB_cursor *cursor; /* of `db`; NULL before its first row */
-    int db;
+    enum vxc_database db;
+    struct vxc_read_ahead ahead;
+    const void *leaf;
+    /* The position in the copy. A cursor reveals no branch pages, so they are spread evenly. */
+    uint64_t first_byte, end_byte; /* of `db` */
+    uint64_t first_page;           /* ahead.pages at its start */
+    double bytes_per_page;
 };
+
+/* LMDB copies the databases in the order of their names. VXC_DB_COUNT after the last. */
+static enum vxc_database database_after(const char *name)
+{
+    enum vxc_database next = VXC_DB_COUNT;
+
+    for (enum vxc_database db = 0; db < VXC_DB_COUNT; db++) {
+        if (strcmp(vxc_database_name(db), name) > 0 &&
+            (next == VXC_DB_COUNT || strcmp(vxc_database_name(db), vxc_database_name(next)) < 0)) {
+            next = db;
+        }
+    }
+    return next;
+}
 
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn)
 {
@@ -306,27 +328,54 @@ struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB
         return NULL;
     }
     *walk = (struct vxc_verify_walk){.tally.db = VXC_DB_COUNT, .store = store, .txn = txn};
+    walk->db = database_after("");
+    vxc_read_ahead_init(&walk->ahead, store->env);
     return walk;
+}
+
+static int open_database(struct vxc_verify_walk *w)
+{
+    MDB_stat stat;
+    const int rc = mdb_stat(w->txn, w->store->dbis[w->db], &stat);
+
+    if (rc != 0) {
+        return rc;
+    }
+    w->first_page = w->ahead.pages;
+    w->first_byte = w->end_byte;
+    w->end_byte += vxc_lmdb_database_bytes(&stat);
+    w->bytes_per_page = (double)(w->end_byte - w->first_byte) /
+                        (double)vxc_max_u64(stat.ms_leaf_pages + stat.ms_overflow_pages, 1);
+    return mdb_cursor_open(w->txn, w->store->dbis[w->db], &w->cursor);
+}
+
+static uint64_t position(const struct vxc_verify_walk *w)
+{
+    return w->first_byte + (uint64_t)((double)(w->ahead.pages - w->first_page) * w->bytes_per_page);
 }
 
 static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
 {
-    const char *name = vxc_database_name((enum vxc_database)w->db);
+    const char *name = vxc_database_name(w->db);
     MDB_val k, v;
     int rc = w->store->db_known[w->db] ? 0 : MDB_NOTFOUND;
 
     if (rc == 0 && w->cursor == NULL) {
-        rc = mdb_cursor_open(w->txn, w->store->dbis[w->db], &w->cursor);
+        rc = open_database(w);
     }
     rc = rc != 0 ? rc : mdb_cursor_get(w->cursor, &k, &v, MDB_NEXT);
     if (rc == MDB_NOTFOUND) {
         mdb_cursor_close(w->cursor);
         w->cursor = NULL;
-        w->db++;
+        w->db = database_after(name);
         return w->db < VXC_DB_COUNT ? 0 : compare_sums(&w->tally, w->store->path, err);
     }
     if (rc != 0) {
         return vxc_store_fail(w->store, err, rc, name);
+    }
+    vxc_read_ahead_step(&w->ahead, &w->leaf, k, v);
+    if (v.mv_size > w->store->page_size) {
+        vxc_prefetch(v.mv_data, (size_t)v.mv_size);
     }
     return on_row(&w->tally, vxc_slice_of_string(name), vxc_slice(k.mv_data, (size_t)k.mv_size),
                   vxc_slice(v.mv_data, (size_t)v.mv_size), err) == 0
@@ -334,13 +383,12 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
                : vxc_error_prefix(err, "%s/data.mdb", w->store->path);
 }
 
-int vxc_verify_walk_on(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
+int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
 {
-    const uint64_t before = walk->tally.report.bytes;
     struct vxc_error why = {0};
     int rv = 0;
 
-    while (rv == 0 && walk->db < VXC_DB_COUNT && walk->tally.report.bytes - before < bytes) {
+    while (rv == 0 && walk->db < VXC_DB_COUNT && (bytes == UINT64_MAX || position(walk) < bytes)) {
         rv = walk_row(walk, &why);
     }
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
@@ -351,6 +399,7 @@ void vxc_verify_walk_end(struct vxc_verify_walk *walk)
     if (walk != NULL) {
         mdb_cursor_close(walk->cursor);
         mdb_txn_abort(walk->txn);
+        vxc_read_ahead_deinit(&walk->ahead);
         vxc_free(walk);
     }
 }

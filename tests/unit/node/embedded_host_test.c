@@ -202,6 +202,7 @@ static void a_worker_does_not_hold_the_snapshot_pipe(void **state)
     do {
         assert_int_equal(vxc_store_copy_read(&copy, bytes, sizeof bytes, &got, NULL), 0);
     } while (got == sizeof bytes);
+    vxc_store_copy_end(&copy);
     (void)alarm(0);
 }
 

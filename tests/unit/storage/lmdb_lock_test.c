@@ -258,8 +258,7 @@ static void a_held_reader_mutex_fails_only_copies(void **state)
     tool = start_tool(HOLDS_READER_MUTEX);
     commit_value(f.store, 0, 1);
     assert_int_equal(vxc_store_get(f.store, VXC_DB_COUNTERS, vxc_slice(key, 8), &body, NULL), 0);
-    assert_int_equal(vxc_store_copy_begin(&copy, f.store, &f.err), 0);
-    expect_locked(vxc_store_copy_read(&copy, &byte, 1, &size, &f.err));
+    expect_locked(vxc_store_copy_begin(&copy, f.store, &f.err));
     kill_tool(tool);
     assert_int_equal(vxc_store_copy_begin(&copy, f.store, &f.err), 0);
     assert_int_equal(vxc_store_copy_read(&copy, &byte, 1, &size, &f.err), 0);
