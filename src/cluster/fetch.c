@@ -3,8 +3,10 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/site.h"
 #include "base/thread.h"
+#include "storage/disk/disk.h"
 #include "storage/image/image_arrival.h"
 #include "storage/image/image_folder.h"
 
@@ -18,7 +20,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOOK_MS = 50 }; /* between looks at the thread */
+enum {
+    LOOK_MS = 50, /* between looks at the thread */
+    /* Requested beyond what the thread has written back. It lasts a fast disk for LOOK_MS. */
+    DIRTY_BYTES_MAX = 32 * VXC_MIB,
+    VERIFY_BYTES_PER_MS_MIN = 8 * 1024, /* a slower verification is taken to hang */
+};
 
 struct vxc_fetch {
     struct vxc_fetch_options options;
@@ -35,12 +42,14 @@ struct vxc_fetch {
     bool any_cluster;
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
     uint64_t began_ms;
-    uint64_t heard_ms; /* when the peer last said something about it */
-    uint64_t asked_ms; /* when it was last asked without an answer since */
+    uint64_t heard_ms;   /* when the peer last said something about it */
+    uint64_t arrived_ms; /* when the file was complete */
+    uint64_t asked_ms;   /* when it was last asked without an answer since */
 
     uint64_t image; /* the peer's name for it */
     struct vxc_image_arrival arrival;
     uint64_t asked_to;    /* pieces up to here are asked for */
+    bool throttled;       /* none is outstanding, because the thread is behind */
     uint64_t refused_at;  /* where damage was met last … */
     uint32_t refusals;    /* … and how often there */
     uint64_t again_total; /* pieces that were asked for again */
@@ -61,6 +70,9 @@ struct vxc_fetch {
     bool canceled;       /* under `lock` */
     atomic_bool finished;
     _Atomic uint64_t activity;
+    _Atomic uint64_t unpacked_bytes; /* of the file, including the chunk that is awaited */
+    int part_fd;
+    struct vxc_disk_trickle trickle;
     int code;
     struct vxc_error code_err;
 };
@@ -200,15 +212,28 @@ static void ask_for_image(struct vxc_fetch *f)
     f->asked_ms = now_ms(f);
 }
 
+/* The thread writes back one new byte for each that it unpacks. A resumed transfer must not wait
+ * until it has unpacked the old ones, because the peer drops a snapshot that nobody reads. */
+static uint64_t write_back_offset(const struct vxc_fetch *f)
+{
+    return f->resumed_at + f->unpacked_bytes;
+}
+
+static bool may_ask(const struct vxc_fetch *f)
+{
+    return f->asked_to < write_back_offset(f) + DIRTY_BYTES_MAX;
+}
+
 static void ask_for_pieces(struct vxc_fetch *f)
 {
     const uint64_t window = (uint64_t)VXC_PEER_IMAGE_INFLIGHT * VXC_PEER_IMAGE_READ_SIZE;
     const uint64_t next = vxc_image_arrival_next(&f->arrival);
 
+    f->throttled = false;
     if (f->asked_to < next) {
         f->asked_to = next;
     }
-    while (f->asked_to < f->arrival.file_bytes && f->asked_to < next + window) {
+    while (f->asked_to < f->arrival.file_bytes && f->asked_to < next + window && may_ask(f)) {
         uint64_t left = f->arrival.file_bytes - f->asked_to;
         uint32_t size = left < VXC_PEER_IMAGE_READ_SIZE ? (uint32_t)left : VXC_PEER_IMAGE_READ_SIZE;
         struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
@@ -222,6 +247,7 @@ static void ask_for_pieces(struct vxc_fetch *f)
         f->asked_to += size;
         f->asked_ms = now_ms(f);
     }
+    f->throttled = f->asked_to == next;
 }
 
 void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_t term,
@@ -281,6 +307,7 @@ static int begin_to_fetch(struct vxc_fetch *f, const struct vxc_msg_peer_image *
     f->refused_at = UINT64_MAX;
     f->refusals = 0;
     f->resumed_at = 0;
+    f->unpacked_bytes = 0;
     f->left_ms = 0;
     return open_arrival(f, image);
 }
@@ -470,14 +497,20 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
 static bool await(void *data, uint64_t size)
 {
     struct vxc_fetch *f = data;
+    uint64_t end;
     bool canceled;
 
+    f->unpacked_bytes = size;
     (void)pthread_mutex_lock(&f->lock);
     while (!f->canceled && f->arrived < size) {
         (void)pthread_cond_wait(&f->more, &f->lock);
     }
     canceled = f->canceled;
+    end = vxc_min_u64(f->arrived, write_back_offset(f));
     (void)pthread_mutex_unlock(&f->lock);
+    /* Not the last page: the loop appends to it, and could have to wait for its write. A failure
+     * matters only if data is lost, which the checksums detect. */
+    (void)vxc_disk_trickle(&f->trickle, f->part_fd, end - end % VXC_LOG_BLOCK_SIZE);
     return !canceled;
 }
 
@@ -489,7 +522,12 @@ static void *unpack_and_walk(void *data)
 
     (void)pthread_setname_np(pthread_self(), "vxc-fetch"); /* for people who look at threads */
     vxc_thread_stand_back();                               /* votes and heartbeats come first */
+    f->part_fd = open(f->part, O_RDONLY | O_CLOEXEC);
+    f->trickle = vxc_disk_trickle_temporary();
     f->code = vxc_image_extract(f->part, f->unpacked, &progress, &f->info, &f->code_err);
+    if (f->part_fd >= 0) {
+        (void)close(f->part_fd); /* read-only */
+    }
     if (f->code == 0) {
         f->code = vxc_image_check_state(f->unpacked, &f->info, &progress, &f->code_err);
     }
@@ -528,6 +566,7 @@ static void go_on_unpacking(struct vxc_fetch *f)
     if (f->arrival.ended) {
         vxc_image_arrival_end(&f->arrival);
         f->state = VXC_FETCH_CHECKING;
+        f->arrived_ms = now_ms(f);
     }
     if (!f->running) {
         begin_to_unpack(f);
@@ -563,8 +602,11 @@ static void judge_silence(struct vxc_fetch *f)
     const unsigned silence_ms =
         f->site_term != 0 ? VXC_SITE_IMAGE_SILENCE_MS : VXC_PEER_IMAGE_SILENCE_MS;
 
-    if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
-        f->options.is_receiving(f->options.data, f->peer)) {
+    if (f->state == VXC_FETCH_FETCHING && f->throttled) {
+        f->heard_ms = now; /* the peer has nothing to answer */
+        ask_for_pieces(f);
+    } else if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
+               f->options.is_receiving(f->options.data, f->peer)) {
         f->heard_ms = f->asked_ms = now; /* asking again would fill the link with duplicates */
         f->activity++;
     } else if (now - f->heard_ms >= silence_ms) {
@@ -619,6 +661,9 @@ uint64_t vxc_fetch_turn(struct vxc_fetch *f)
         }
         return LOOK_MS;
     case VXC_FETCH_CHECKING:
+        if (now_ms(f) - f->arrived_ms < f->arrival.info.raw_bytes / VERIFY_BYTES_PER_MS_MIN) {
+            f->activity++; /* the verification process reports no progress */
+        }
         collect(f);
         return f->state == VXC_FETCH_CHECKING ? LOOK_MS : 0;
     default:

@@ -3,9 +3,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/thread.h"
 #include "cluster/pace.h"
 #include "storage/disk/disk.h"
+#include "storage/disk/prefetch.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -653,12 +655,17 @@ int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id
     return 0;
 }
 
-/* What is still being written is in memory anyhow. */
+/* A large file does not stay in the page cache, even while it is being written. */
 static void read_ahead(struct snapshot *s, uint64_t offset)
 {
-    if (s->state == READY && (offset + READ_AHEAD / 2 > s->advised || offset < s->read_to)) {
-        (void)posix_fadvise(s->fd, (off_t)offset, READ_AHEAD, POSIX_FADV_WILLNEED); /* advice */
-        s->advised = offset + READ_AHEAD;
+    const uint64_t end = vxc_min_u64(offset + READ_AHEAD, file_bytes(s));
+
+    if (offset < s->read_to || offset > s->advised) {
+        s->advised = offset;
+    }
+    if (end >= s->advised + VXC_PREFETCH_REQUEST_BYTES_MAX) {
+        vxc_prefetch_file(s->fd, s->advised, end - s->advised);
+        s->advised = end;
     }
     s->read_to = offset;
 }
@@ -705,6 +712,7 @@ int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id
     }
     out->size = size;
     read_ahead(s, offset + size);
+    vxc_disk_drop_behind(s->fd, offset, offset + size);
     return 0;
 }
 

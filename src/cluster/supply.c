@@ -352,6 +352,9 @@ static void look(struct vxc_supply *s)
     s->is_paced = view.is_paced;
     if (view.image == NULL) {
         s->progress = view.step + view.done + view.file_bytes;
+        if (view.file_bytes == 0) {
+            s->progress += vxc_store_progress(s->store); /* it waits for a commit */
+        }
     } else if (!s->ready) {
         s->info = *view.image;
         s->ready = true;

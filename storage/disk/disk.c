@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/fork.h"
 #include "base/limits.h"
+#include "base/machine.h"
 #include "base/memory.h"
 #include "base/order.h"
 
@@ -28,6 +29,8 @@ enum {
     TRICKLE_SIZE =
         256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
+    TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* written at once, they delay the log only briefly */
+    DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
 
 int vxc_disk_open_block(int folder, const char *name, int flags, int *fd)
@@ -99,13 +102,18 @@ static int judge_write_out(int rc)
                : vxc_error_from_errno(errno);
 }
 
+struct vxc_disk_trickle vxc_disk_trickle_temporary(void)
+{
+    return (struct vxc_disk_trickle){TEMPORARY_DIRTY_BYTES, TEMPORARY_DIRTY_BYTES};
+}
+
 int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
 {
     const uint64_t before = trickle->step_at;
     const uint64_t begun = trickle->begun;
     int rv = 0;
 
-    if (size - begun < TRICKLE_SIZE) {
+    if (size < begun + TRICKLE_SIZE) {
         return 0;
     }
     if (begun > before) { /* a size of 0 would mean all of the file */
@@ -141,6 +149,18 @@ int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
 {
     return judge_write_out(sync_file_range(fd, (off_t)offset, (off_t)size,
                                            SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
+}
+
+void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
+{
+    for (uint64_t step = before / DROP_BYTES; step < after / DROP_BYTES; step++) {
+        const uint64_t kept = vxc_machine_memory() / 4 / DROP_BYTES;
+
+        if (step >= kept) { /* advice only */
+            (void)posix_fadvise(fd, (off_t)((step - kept) * DROP_BYTES), DROP_BYTES,
+                                POSIX_FADV_DONTNEED);
+        }
+    }
 }
 
 int vxc_disk_allocate(int fd, uint64_t size, bool *reserved)

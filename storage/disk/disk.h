@@ -35,6 +35,9 @@ struct vxc_disk_trickle {
     uint64_t step_at; /* where the last step begins, which may still be under way */
     uint64_t begun;   /* and ends */
 };
+/* For a file that is never flushed. Its first bytes are left to the kernel, so a small one is
+ * usually deleted before it reaches the disk. */
+struct vxc_disk_trickle vxc_disk_trickle_temporary(void);
 /* Tells that the file has grown to this size, and writes the new part out. May wait for the step
  * before. A failure concerns the file; a later flush will not report it again. */
 int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size);
@@ -42,6 +45,10 @@ int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size);
 int vxc_disk_write_out(int fd);
 /* Writes the modified pages of a range and waits for them. `size` must not be 0. */
 int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size);
+
+/* A sequential reader or writer has advanced from `before` to `after`. Drops clean pages far behind
+ * it, so that a file which is used once occupies at most a quarter of the memory. */
+void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after);
 
 /* Makes the file `size` bytes long and reserves them. *reserved says whether the file system could
  * reserve; if not, only writing tells whether there is room. */

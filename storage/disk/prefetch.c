@@ -2,8 +2,7 @@
 
 #include "base/order.h"
 
-#include <stdbool.h>
-#include <stdint.h>
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -32,6 +31,13 @@ static void request(uintptr_t at, size_t size)
 {
     for (size_t done = 0; done < size; done += ADVICE_BYTES_MIN) {
         (void)madvise((void *)(at + done), size - done, MADV_WILLNEED); /* advice only */
+    }
+}
+
+void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size)
+{
+    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in request() */
+        (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(size - done), POSIX_FADV_WILLNEED);
     }
 }
 

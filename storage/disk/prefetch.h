@@ -1,4 +1,4 @@
-/* Reading parts of a mapped file into the page cache, where the kernel's read-ahead is disabled.
+/* Reading parts of a file into the page cache before they are needed.
  * This is only advice: nothing waits or fails. */
 #ifndef VXC_STORAGE_DISK_PREFETCH_H
 #define VXC_STORAGE_DISK_PREFETCH_H
@@ -17,5 +17,6 @@ static inline bool vxc_prefetch_fits(uint64_t file_bytes, uint64_t memory_bytes)
 
 /* Starts to read the uncached pages of a range, in large requests. */
 void vxc_prefetch(const void *address, size_t size);
+void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size);
 
 #endif

@@ -15,6 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { COPY_BYTES = 1024 * 1024 }; /* between two steps of write-back */
+
 static int failed(struct vxc_error *err, const char *doing, const char *path)
 {
     /* A file size limit is to the user what a full disk is. */
@@ -81,6 +83,9 @@ int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct v
     struct stat status;
 
     *a = (struct vxc_aside){.path = path, .fd = -1, .passing = passing};
+    if (passing) {
+        a->trickle = vxc_disk_trickle_temporary();
+    }
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
     }
@@ -143,7 +148,9 @@ int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc
 
 int vxc_aside_open_temporary(struct vxc_aside *a, struct vxc_error *err)
 {
-    *a = (struct vxc_aside){.path = vxc_temporary_directory(), .passing = true};
+    *a = (struct vxc_aside){.path = vxc_temporary_directory(),
+                            .passing = true,
+                            .trickle = vxc_disk_trickle_temporary()};
     return open_in_temporary_directory(a, err);
 }
 
@@ -155,9 +162,10 @@ int vxc_aside_write(struct vxc_aside *a, uint64_t end, const void *bytes, size_t
     if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
         return failed(err, "write", name_of(a));
     }
-    if (!a->passing && vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
+    if (vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
         return failed(err, "flush", name_of(a));
     }
+    vxc_disk_drop_behind(a->fd, end, end + size);
     return 0;
 }
 
@@ -171,6 +179,7 @@ int vxc_aside_flush(struct vxc_aside *a, struct vxc_error *err)
 /* Space is reserved first, so that a full disk leaves the old contents intact. */
 static bool overwrite(int from, int to)
 {
+    struct vxc_disk_trickle trickle = {0};
     struct stat status;
     off_t at = 0;
 
@@ -180,7 +189,8 @@ static bool overwrite(int from, int to)
     }
     while (at < status.st_size) {
         errno = EIO; /* if the part ends early */
-        if (sendfile(to, from, &at, (size_t)(status.st_size - at)) <= 0 && errno != EINTR) {
+        if ((sendfile(to, from, &at, COPY_BYTES) <= 0 && errno != EINTR) ||
+            vxc_disk_trickle(&trickle, to, (uint64_t)at) != 0) {
             return false;
         }
     }

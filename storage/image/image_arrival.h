@@ -5,7 +5,7 @@
  * So the file never holds a byte that nobody has vouched for, and whatever was cut or damaged is
  * forgotten and asked for again: vxc_image_arrival_next() says from where.
  *
- * The file is not flushed: it is usually deleted before the kernel writes it.
+ * Nothing here flushes the file or writes it back, which would block the caller.
  *
  * A file that a former life has begun can be gone on with: it is looked through again, part by
  * part, for a power failure may have left less of it than was written, and what does not check is

@@ -1,6 +1,7 @@
 #include "storage/image/image_read.h"
 
 #include "base/memory.h"
+#include "storage/disk/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,6 +47,7 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
             return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": unexpected end of file",
                                  r->offset);
         }
+        vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
         p += n;
         size -= (size_t)n;
         r->offset += (uint64_t)n;

@@ -13,7 +13,7 @@ vxc_test(cluster pace LINK vxc_cluster -Wl,--wrap=nanosleep)
 vxc_test(cluster proof LINK vxc_cluster)
 vxc_test(cluster secret LINK vxc_cluster)
 vxc_test(cluster cluster COST 25 SOURCES ${CALLER} LINK vxc_node Threads::Threads)
-vxc_test(cluster fetch LINK vxc_cluster)
+vxc_test(cluster fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
 vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -37,6 +38,18 @@ struct fixture {
     bool receiving; /* a frame is arriving */
     uint64_t wants, reads, most_under_way;
 };
+
+static atomic_bool disk_blocks;
+
+__typeof__(vxc_disk_trickle) __real_vxc_disk_trickle, __wrap_vxc_disk_trickle;
+
+int __wrap_vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
+{
+    while (disk_blocks) {
+        (void)poll(NULL, 0, 1);
+    }
+    return __real_vxc_disk_trickle(trickle, fd, size);
+}
 
 static uint64_t monotonic_ns(void *data)
 {
@@ -303,6 +316,55 @@ static void it_is_unpacked_while_it_arrives(void **state)
     assert_int_not_equal(status.st_size, 0);
     (void)go_on(&f, 1000);
     check_ready(&f);
+    deinit(&f);
+}
+
+static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
+{
+    struct fixture f;
+    uint64_t done, total;
+
+    (void)state;
+    init(&f, 35);
+    disk_blocks = true;
+    begin(&f);
+    while (f.sent_count > 0) {
+        const struct vxc_message m = take_sent(&f);
+
+        answer(&f, &m);
+    }
+    pass_time(&f, 2 * VXC_PEER_IMAGE_SILENCE_MS);
+    vxc_fetch_progress(f.fetch, &done, &total);
+    disk_blocks = false;
+    assert_in_range(done, 1, 34 * VXC_MIB);
+    (void)go_on(&f, 1000);
+    check_ready(&f);
+    deinit(&f);
+}
+
+/* Members of the same site wait for this one as long as its activity changes. */
+static void verification_counts_as_activity_for_a_limited_time(void **state)
+{
+    struct fixture f;
+    uint64_t before, soon, late;
+
+    (void)state;
+    init(&f, 2);
+    disk_blocks = true;
+    begin(&f);
+    while (f.sent_count > 0) {
+        const struct vxc_message m = take_sent(&f);
+
+        answer(&f, &m);
+    }
+    before = vxc_fetch_activity(f.fetch);
+    pass_time(&f, 100);
+    soon = vxc_fetch_activity(f.fetch);
+    pass_time(&f, VXC_SITE_IMAGE_STALL_MS);
+    late = vxc_fetch_activity(f.fetch);
+    disk_blocks = false;
+    (void)go_on(&f, 0);
+    assert_true(before < soon && soon == late);
     deinit(&f);
 }
 
@@ -767,6 +829,8 @@ int main(void)
         cmocka_unit_test(a_refusal_in_the_site_keeps_an_interrupted_transfer),
         cmocka_unit_test(an_image_comes_in_pieces_a_few_at_a_time),
         cmocka_unit_test(it_is_unpacked_while_it_arrives),
+        cmocka_unit_test(a_slow_disk_throttles_the_transfer_and_is_no_timeout),
+        cmocka_unit_test(verification_counts_as_activity_for_a_limited_time),
         cmocka_unit_test(what_cannot_be_unpacked_is_not_fetched_to_its_end),
         cmocka_unit_test(a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause),
         cmocka_unit_test(a_damaged_piece_is_refused_and_comes_again),
