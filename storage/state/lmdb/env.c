@@ -6,9 +6,12 @@
  *
  * Process ids. LMDB knows a reader by the process id that it had when it created the environment:
  * it locks the byte of that number in the lock file, and at its end it frees all slots with that
- * number. Two containers with one data directory have processes of the same id, most likely 1. Then
- * the later one takes another id: the environment is created, and closed, on behalf of a process
- * that lives for just that long and shares all memory and descriptors with this one.
+ * number. Two containers with one data directory have processes of the same id, most likely 1.
+ * LMDB's tools fail then, so a writer uses an id that no process can have. Only the bundled LMDB
+ * allows that. Readers keep their real id, by which an operator finds them.
+ *
+ * If a real id is taken, the environment is created, and closed, on behalf of a process that lives
+ * for just that long and shares all memory and descriptors with this one.
  */
 #include "storage/state/lmdb/env.h"
 
@@ -26,7 +29,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#ifdef VXC_LMDB_HAS_SETPID
+#include "tools/packaging/liblmdb/process_id.h"
+enum { HAS_SETPID = true };
+#else
+#define vxc_lmdb_setpid(pid) (void)(pid)
+enum { HAS_SETPID = false };
+#endif
+
 enum {
+    WRITER_ID_MIN = 1 << 22,        /* Linux's PID_MAX_LIMIT */
     HELPER_STACK_SIZE = 256 * 1024, /* bytes: LMDB needs some hundred */
     TRIES_MAX = 32,                 /* of process ids, and of a file that grows meanwhile */
 };
@@ -80,6 +92,22 @@ static int create(void *data)
     return 0;
 }
 
+/* `taken` counts the ids that were found in use. */
+static int create_env(unsigned flags, int taken, struct creation *c)
+{
+    if (HAS_SETPID && (flags & MDB_RDONLY) == 0) {
+        c->pid = WRITER_ID_MIN + taken;
+        vxc_lmdb_setpid(c->pid);
+        c->rc = mdb_env_create(&c->env);
+        vxc_lmdb_setpid(0);
+    } else if (taken == 0) {
+        (void)create(c);
+    } else if (run_as_another(create, c) < 0) {
+        return errno;
+    }
+    return c->rc == 0 && c->env == NULL ? EAGAIN : c->rc;
+}
+
 static bool has_slots(MDB_env *env, pid_t pid)
 {
     return vxc_lmdb_readers(env, pid).own_slots != 0;
@@ -98,8 +126,10 @@ static int close_here(void *data)
 
 static bool close_env(MDB_env *env, int pid)
 {
-    if (pid == getpid()) {
+    if (pid >= WRITER_ID_MIN || pid == getpid()) {
+        vxc_lmdb_setpid(pid);
         mdb_env_close(env);
+        vxc_lmdb_setpid(0);
         return true;
     }
     for (int i = 0; i < TRIES_MAX; i++) {
@@ -208,20 +238,14 @@ static int take_id(MDB_env *env, pid_t pid)
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may say either */
 }
 
-static int open_once(const char *path, unsigned flags, uint64_t map_size, bool as_another,
+static int open_once(const char *path, unsigned flags, uint64_t map_size, int ids_taken,
                      MDB_env **env, int *pid)
 {
     struct creation c = {0};
-    int rc;
+    int rc = create_env(flags, ids_taken, &c);
 
-    if (as_another && run_as_another(create, &c) < 0) {
-        return errno;
-    }
-    if (!as_another) {
-        (void)create(&c);
-    }
-    if (c.rc != 0 || c.env == NULL) {
-        return c.rc != 0 ? c.rc : EAGAIN;
+    if (rc != 0) {
+        return rc;
     }
     (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only once open */
     (void)mdb_env_set_mapsize(c.env, map_size);              /* the same */
@@ -251,7 +275,7 @@ static void forget_lock(const char *path, bool reads)
 int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid)
 {
     const bool reads = (flags & MDB_RDONLY) != 0;
-    bool as_another = false;
+    int ids_taken = 0;
     int rc = EAGAIN;
 
     errno = ENODATA; /* if the file is there, but empty */
@@ -262,12 +286,12 @@ int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env *
         const uint64_t size =
             reads ? size_to_read(path) + (rc == ENOMEM ? 0 : MAP_SIZE_SPARE) : map_size;
 
-        rc = open_once(path, flags, size, as_another, env, pid);
+        rc = open_once(path, flags, size, ids_taken, env, pid);
         if (rc == FOREIGN_LOCK) {
             forget_lock(path, reads);
             rc = EAGAIN;
         } else if (rc == EAGAIN) {
-            as_another = true;
+            ids_taken++;
         } else if (rc == ENOMEM && !reads && map_size / 2 >= MAP_SIZE_MIN) {
             map_size /= 2;
         } else if (rc != MDB_MAP_RESIZED && !(rc == ENOMEM && reads && i < 2)) {

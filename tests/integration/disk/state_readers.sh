@@ -52,4 +52,17 @@ check 'a node starts beside a reader of its own process id' test "$(vxc map get 
 kill -9 "$reader" 2>/dev/null
 contained_node_kill
 check 'the state is whole' has_first env
+
+# LMDB's own tools cannot change their id, and with the system's LMDB neither can the node.
+if ! ldd "$VXC_BIN/vxcd" | grep liblmdb >/dev/null; then
+    for parent in env "timeout $hang_seconds"; do # process 1, and process 2 below an init or a shell
+        VXC_NODE_WRAPPER="unshare --pid --fork --kill-child $parent" node_start "$work/data"
+        vxc -q status --checkpoint >/dev/null
+        # shellcheck disable=SC2086 # a command with arguments
+        check "mdb_dump reads with the node's process id ($parent)" \
+            grep -c second <(contained $parent mdb_dump -p -s maps "$work/data/state")
+        check 'the node keeps its reader slot' vxc -q map export m --limit 1
+        contained_node_kill
+    done
+fi
 finish
