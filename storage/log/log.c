@@ -224,8 +224,10 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
     return rv;
 }
 
-/* A running node recycles or removes segments under a read-only log. That is not corruption. */
-static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
+/* A running node recycles or removes segments under a read-only log. That is not corruption.
+ * Returns VXC_EBUSY if it has dropped the segment with this number, and otherwise `rv`. */
+static int check_not_dropped(const struct vxc_log *log, uint64_t segment, int rv,
+                             struct vxc_error *err)
 {
     const struct vxc_log_options anyone = {0};
     struct judge_data judge = {&anyone};
@@ -234,20 +236,24 @@ static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_er
     struct vxc_pair pair = {.fd = {-1, -1}};
     struct vxc_error ignored;
 
-    if (rv == 0 || !log->read_only ||
-        vxc_pair_open(&pair, log->folder, "base", bytes, sizeof bytes, true, judge_base, &judge,
-                      &ignored) != 0) {
+    if (!log->read_only || vxc_pair_open(&pair, log->folder, "base", bytes, sizeof bytes, true,
+                                         judge_base, &judge, &ignored) != 0) {
         return rv;
     }
     vxc_pair_close(&pair);
     if (vxc_log_base_decode(vxc_slice(bytes, sizeof bytes), &now, NULL) != 0 ||
-        now.first_segment == log->record.first_segment) {
+        now.first_segment <= segment) {
         return rv;
     }
     return vxc_error_set(err, VXC_EBUSY,
                          "%s: the running node compacted its Raft log while it was being read; "
                          "retry, or stop the node first",
                          log->path);
+}
+
+static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
+{
+    return rv == 0 ? 0 : check_not_dropped(log, log->record.first_segment, rv, err);
 }
 
 /* ---- birth and death ---- */
@@ -359,6 +365,9 @@ static int open_once(const char *path, const struct vxc_log_options *options,
     if (rv == 0) {
         rv = explain_read_failure(log, log_recover(log, err), err);
     }
+    if (rv == 0) { /* a segment that was recycled during the scan looks like the end of the log */
+        rv = check_not_dropped(log, log->next_segment - (log->segment_count > 0 ? 1 : 0), 0, err);
+    }
     if (rv == 0 && !log->read_only) {
         rv = make_ready(log, err);
     }
@@ -384,7 +393,7 @@ int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
 
     err = err == NULL ? &own : err;
     rv = open_once(path, options, device, log, err);
-    /* A reader beside a running node may see a unit before the one in front of it: look again. */
+    /* A running node may rewrite the base record or rename segments while they are listed. */
     for (int i = 1; i < READ_ONLY_TRIES && options->read_only && rv != 0 && rv != VXC_ENOTFOUND;
          i++) {
         rv = open_once(path, options, device, log, err);

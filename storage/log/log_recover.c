@@ -513,6 +513,17 @@ static int goes_on(struct scan *s, size_t i, bool *yes)
     return rv;
 }
 
+/* A running node may have filled the hole, and written the evidence, after the hole was read. It was
+ * the end of the log at that time. */
+static bool was_filled(struct scan *s, size_t i, struct log_segment *segment)
+{
+    bool bad = true;
+
+    s->window_size = 0;
+    return segment->offset < segment->size && open_file(s, i) == 0 &&
+           take_unit(s, segment, segment->offset, &bad) == 0 && !bad;
+}
+
 static int scan_segment(struct scan *s, size_t i, bool *end)
 {
     struct vxc_log *log = s->log;
@@ -560,7 +571,8 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         rv = open_segment(s, i, &again, &bad);
         s->hole_err = hole_err;
     }
-    return rv != 0 ? rv : search_rest(s, i, segment, false);
+    rv = rv != 0 ? rv : search_rest(s, i, segment, false);
+    return rv == VXC_ECORRUPT && log->read_only && was_filled(s, i, segment) ? 0 : rv;
 }
 
 /* ---- cutting ---- */
