@@ -211,30 +211,45 @@ static uint64_t size_to_read(const char *path)
 
 enum { FOREIGN_LOCK = -1 }; /* no code of LMDB or of the system */
 
-/* The lock file says which commit is the newest, and LMDB believes it. Another process may have
- * made it for a file whose place this one has taken since (store_compact.c). */
-static bool counts_further(MDB_env *env, MDB_txn *txn)
+uint64_t vxc_lmdb_last_txnid(MDB_env *env)
 {
-    MDB_envinfo info;
+    MDB_envinfo info = {0};
 
-    return mdb_env_info(env, &info) == 0 && mdb_txn_id(txn) > info.me_last_txnid;
+    (void)mdb_env_info(env, &info); /* fails only for NULL */
+    return info.me_last_txnid;
+}
+
+/* LMDB trusts the lock file to name the latest commit. The file is ahead if another process created
+ * it for a state that has been replaced since (store_compact.c). It is behind if a reader created it
+ * while the writer used a deleted one, and the next commit would then overwrite earlier ones. It is
+ * also briefly behind during a commit, while the writer mutex is held. */
+static int check_lock_file(MDB_env *env, bool writes)
+{
+    const uint64_t before = vxc_lmdb_last_txnid(env);
+    const bool idle = vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_WRITER_MUTEX) == 0;
+    MDB_txn *txn;
+    const int rc = vxc_lmdb_begin(env, MDB_RDONLY, &txn);
+
+    if (rc != 0) {
+        return rc;
+    }
+    const uint64_t txnid = mdb_txn_id(txn);
+
+    mdb_txn_abort(txn);
+    return txnid > vxc_lmdb_last_txnid(env) || (writes && idle && txnid < before) ? FOREIGN_LOCK
+                                                                                  : 0;
 }
 
 /* Is this process known to LMDB by an id of its own? A first read locks the id's byte. */
-static int take_id(MDB_env *env, pid_t pid)
+static int take_id(MDB_env *env, pid_t pid, bool writes)
 {
-    MDB_txn *txn;
     int rc;
 
     if (has_slots(env, pid)) {
         return EAGAIN; /* left by a process that had the same id, or of one that has it elsewhere */
     }
     vxc_lmdb_clear_dead_readers(env); /* they may fill the table */
-    rc = vxc_lmdb_begin(env, MDB_RDONLY, &txn);
-    if (rc == 0) {
-        rc = counts_further(env, txn) ? FOREIGN_LOCK : 0;
-        mdb_txn_abort(txn);
-    }
+    rc = check_lock_file(env, writes);
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may say either */
 }
 
@@ -249,9 +264,9 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
     }
     (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only once open */
     (void)mdb_env_set_mapsize(c.env, map_size);              /* the same */
-    rc = claim_lock(c.env, path, flags);
+    rc = (flags & MDB_NOLOCK) != 0 ? 0 : claim_lock(c.env, path, flags);
     rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
-    rc = rc != 0 ? rc : take_id(c.env, c.pid);
+    rc = rc != 0 ? rc : take_id(c.env, c.pid, (flags & MDB_RDONLY) == 0);
     if (rc != 0) {
         vxc_lmdb_close(c.env, c.pid);
         return rc;

@@ -14,7 +14,10 @@
 int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid);
 void vxc_lmdb_close(MDB_env *env, int pid);
 
+/* NULL with MDB_NOLOCK. */
 const struct vxc_lmdb_lock *vxc_lmdb_lock_of(MDB_env *env);
+/* The latest commit in data.mdb. */
+uint64_t vxc_lmdb_last_txnid(MDB_env *env);
 
 /* mdb_txn_begin() that returns VXC_LMDB_LOCK_HELD rather than wait indefinitely. */
 int vxc_lmdb_begin(MDB_env *env, unsigned flags, MDB_txn **txn);

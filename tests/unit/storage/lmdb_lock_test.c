@@ -189,6 +189,27 @@ static void the_file_of_an_ordinary_reader_is_kept(void **state)
     kill_tool(tool);
 }
 
+static void a_file_that_missed_commits_is_replaced(void **state)
+{
+    uint64_t digest;
+    pid_t tool;
+
+    (void)state;
+    assert_int_equal(try_open(false), 0);
+    join_path(f.lock, f.path, "lock.mdb");
+    assert_int_equal(unlink(f.lock), 0);
+    tool = start_tool(READS);
+    for (uint64_t i = 0; i < 3; i++) {
+        commit_value(f.store, i, 1);
+    }
+    digest = vxc_store_digest(f.store);
+    close_store();
+    assert_int_equal(try_open(false), 0);
+    assert_int_equal(vxc_store_digest(f.store), digest);
+    commit_value(f.store, 3, 1);
+    kill_tool(tool);
+}
+
 static void the_file_of_another_writer_is_never_replaced(void **state)
 {
     const pid_t writer = start_tool(HOLDS_WRITER_MUTEX);
@@ -272,6 +293,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         CASE(an_unusable_file_fails_a_reader_and_is_replaced_by_a_writer),
         CASE(the_file_of_an_ordinary_reader_is_kept),
+        CASE(a_file_that_missed_commits_is_replaced),
         CASE(the_file_of_another_writer_is_never_replaced),
         CASE(a_blocked_commit_continues_when_the_holder_dies),
         CASE(a_blocked_commit_does_not_prevent_a_sync),
