@@ -34,13 +34,14 @@ static int on_reader(const char *line, void *data)
     return 0;
 }
 
-static void write_all(MDB_env *env, FILE *out)
+void vxc_store_write_figures(MDB_env *env, FILE *out)
 {
     MDB_envinfo info;
     MDB_stat stat;
     MDB_txn *txn;
     int rc;
 
+    (void)fprintf(out, "%s\n", mdb_version(NULL, NULL, NULL));
     if (mdb_env_info(env, &info) == 0 && mdb_env_stat(env, &stat) == 0) {
         (void)fprintf(out, "page_size=%u last_page=%ju last_transaction=%ju readers_max=%u\n",
                       stat.ms_psize, (uintmax_t)info.me_last_pgno, (uintmax_t)info.me_last_txnid,
@@ -62,26 +63,4 @@ static void write_all(MDB_env *env, FILE *out)
     }
     mdb_txn_abort(txn);
     (void)mdb_reader_list(env, on_reader, out); /* fails with the callback only */
-}
-
-void vxc_store_write_figures(const char *path, FILE *out)
-{
-    MDB_env *env;
-    int pid;
-    struct vxc_error err;
-    int rc;
-
-    (void)fprintf(out, "%s\n", mdb_version(NULL, NULL, NULL));
-    if (vxc_store_check_lmdb(&err) != 0) {
-        (void)fprintf(out, "%s\n", err.text);
-        return;
-    }
-    rc = vxc_lmdb_open(path, MDB_RDONLY, 0, &env, &pid);
-    if (rc != 0) {
-        (void)fprintf(out, "cannot open %s: %s\n", path, vxc_lmdb_strerror(rc));
-        return;
-    }
-    write_all(env, out);
-    (void)fflush(out);
-    vxc_lmdb_close(env, pid);
 }

@@ -5,8 +5,10 @@
 
 #include <stdio.h>
 
-/* Writes a line for each to `out`, for the state in the folder `path`, which may be in use. Reads
- * few pages. A damaged file may end the process, so another one than the caller's should do it. */
-void vxc_store_write_figures(const char *path, FILE *out);
+struct MDB_env;
+
+/* Writes a line for each to `out`. Reads few pages. A corrupt file may crash the process, so call
+ * this in a child. */
+void vxc_store_write_figures(struct MDB_env *env, FILE *out);
 
 #endif

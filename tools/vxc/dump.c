@@ -120,7 +120,8 @@ const struct vxc_cli_command vxc_dump_commands[] = {
      .help = "print the whole state or the Raft log as JSON lines",
      .details = "With --data, the command verifies the state and replays the end of the Raft log "
                 "in memory, so it prints what a restart would recover. The files are not modified. "
-                "Exits 6 if they are corrupt.",
+                "Exits 6 if they are corrupt, and 5 if a running node prevents a consistent read, "
+                "as on a read-only mount.",
      .example = "vxc dump -n shop\n"
                 "vxc dump --data ./vxc-data\n"
                 "vxc dump --data ./vxc-data --log --limit 100",

@@ -1,9 +1,8 @@
 /* dump --data and site lost-writes: the state and the log of a stopped or a running node.
  *
- * The state is opened read-only, then the log; the log's durable tail is replayed in memory, so
- * that the rows are those that a restart would show. Nothing is written and no lock is held.
- * Beside a running node all rows are of one moment: the reads stay within one transaction of LMDB.
- * Should the node drop log segments between the two openings, all is opened once more.
+ * The state is verified and opened read-only, then the log; the log's durable tail is replayed in
+ * memory, so that the rows are those that a restart would show. All rows come from one LMDB
+ * transaction, and none is printed unless the view was still valid after it was read.
  */
 #include "tools/vxc/offline.h"
 
@@ -11,21 +10,21 @@
 #include "base/order.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"
-#include "storage/image/owner.h"
 #include "storage/image/scratch.h"
 #include "storage/image/unnamed.h"
 #include "storage/log/beginning.h"
 #include "storage/log/log.h"
 #include "storage/state/store.h"
 #include "storage/state/table.h"
-#include "storage/state/verify.h"
 #include "tools/vxc/pending_writes.h"
+#include "tools/vxc/state_view.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,11 +35,13 @@ struct offline {
     struct vxc_cli *cli;
     struct vxc_dump_filter *filter;
     const char *data;
-    char state_path[1024];
     char log_path[1024];
     /* a restored directory that no node has begun with: the last entry is no one's yet */
     bool waits;
     bool only_writes; /* omit the entries and commands that the cluster writes by itself */
+    bool verified;
+    uint64_t missing_index; /* the entry that the previous attempt found in neither state nor log */
+    struct vxc_inspection *view; /* NULL if there is no state */
     struct vxc_log *log;
     struct vxc_store *store;
     struct vxc_table *table;
@@ -53,12 +54,11 @@ struct offline {
 static int find_folders(struct offline *o, const char *data)
 {
     struct stat st;
-    const int size = snprintf(o->state_path, sizeof o->state_path, "%s/state", data);
+    const int size = snprintf(o->log_path, sizeof o->log_path, "%s/log", data);
 
-    if (size < 0 || (size_t)size >= sizeof o->state_path) {
+    if (size < 0 || (size_t)size >= sizeof o->log_path) {
         return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "the path of the data directory is too long");
     }
-    (void)snprintf(o->log_path, sizeof o->log_path, "%s/log", data);
     o->data = data;
     if (stat(data, &st) != 0) {
         return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "%s: %s", data, strerror(errno));
@@ -87,17 +87,54 @@ static int open_nothing(struct offline *o)
     return vxc_scratch_open_store(&scratch, &options, &o->store, &o->err);
 }
 
+/* This has its own view. It can take minutes, after which a running node may no longer have the log
+ * entries that follow that view. */
+static int verify_state(struct offline *o)
+{
+    struct vxc_inspection *view = NULL;
+    int rv = vxc_state_view_open(o->data, &view, &o->err);
+
+    rv = rv != VXC_OK ? rv : vxc_inspection_verify(view, &o->err);
+    rv = vxc_state_view_check(view, rv, &o->err);
+    vxc_state_view_close(view);
+    o->verified = rv == VXC_OK;
+    return rv;
+}
+
+static int open_store(struct offline *o)
+{
+    const struct vxc_store_options options = {.read_only = true,
+                                              .env = vxc_inspection_env(o->view)};
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/state", o->data);
+    return vxc_store_open(path, &options, &o->store, &o->err);
+}
+
+/* An installation replaces the state before the log, whose entries may contradict the new state. */
+static int check_no_installation(struct offline *o)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/install", o->data);
+    if (access(path, F_OK) != 0) {
+        return VXC_OK;
+    }
+    return vxc_error_set(&o->err, VXC_EBUSY,
+                         "%s: the node has not finished installing a snapshot; retry, after "
+                         "starting the node if it is stopped",
+                         o->data);
+}
+
 static int open_state(struct offline *o)
 {
-    const struct vxc_store_options options = {.read_only = true};
-    struct vxc_verify_report report;
-    int rv = vxc_verify_state(o->state_path, &report, &o->err);
+    int rv = o->verified ? VXC_OK : verify_state(o);
 
+    rv = rv != VXC_OK ? rv : vxc_state_view_open(o->data, &o->view, &o->err);
     if (rv == VXC_ENOTFOUND) {
         rv = open_nothing(o);
     } else if (rv == VXC_OK) {
-        rv = vxc_store_open(o->state_path, &options, &o->store, &o->err);
-        (void)vxc_owner_inherit(o->state_path, NULL); /* LMDB may have created lock.mdb as root */
+        rv = open_store(o);
     }
     if (rv == VXC_OK && vxc_table_create(o->store, VXC_CLEAN_BYTES_USUAL, &o->table) != VXC_OK) {
         rv = vxc_error_set(&o->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
@@ -110,7 +147,9 @@ static void close_all(struct offline *o)
     vxc_fsm_free(o->fsm);
     vxc_table_free(o->table);
     vxc_store_close(o->store);
+    vxc_state_view_close(o->view);
     vxc_log_close(o->log);
+    o->view = NULL;
     o->fsm = NULL;
     o->table = NULL;
     o->store = NULL;
@@ -139,24 +178,59 @@ static int replay(struct offline *o)
     return VXC_OK;
 }
 
-static int open_and_replay(struct offline *o)
+/* A node drops only entries that its state contains. So a gap is corruption only if the state has
+ * not advanced when it is opened again. */
+static int fail_gap(struct offline *o)
+{
+    const uint64_t applied_index = vxc_fsm_applied_index(o->fsm);
+
+    if (o->missing_index != applied_index + 1) {
+        o->missing_index = applied_index + 1;
+        return vxc_error_set(&o->err, VXC_EBUSY,
+                             "%s: the running node compacted its Raft log while it was being "
+                             "read; retry, or use vxc dump without --data",
+                             o->log_path);
+    }
+    return vxc_error_set(&o->err, VXC_ECORRUPT,
+                         "entries are missing: %s begins at entry %" PRIu64
+                         ", but the state ends at entry %" PRIu64,
+                         o->log_path, vxc_log_first_index(o->log), applied_index);
+}
+
+static int try_open_and_replay(struct offline *o)
 {
     int rv = open_state(o);
 
-    if (rv == VXC_OK) {
-        rv = open_log(o);
-    }
+    rv = rv != VXC_OK ? rv : check_no_installation(o);
+    rv = rv != VXC_OK ? rv : open_log(o);
     o->waits = rv == VXC_OK && vxc_beginning_waiting(o->data) == vxc_log_last_index(o->log) &&
                vxc_log_last_index(o->log) > 0;
     if (rv == VXC_OK && vxc_log_last_index(o->log) > vxc_fsm_applied_index(o->fsm) &&
         vxc_log_first_index(o->log) > vxc_fsm_applied_index(o->fsm) + 1) {
-        return vxc_error_set(&o->err, VXC_ECORRUPT,
-                             "entries are missing: %s begins at entry %" PRIu64
-                             ", but the state ends at entry %" PRIu64,
-                             o->log_path, vxc_log_first_index(o->log),
-                             vxc_fsm_applied_index(o->fsm));
+        rv = fail_gap(o);
     }
-    return rv != VXC_OK ? rv : replay(o);
+    rv = rv != VXC_OK ? rv : replay(o);
+    return vxc_state_view_check(o->view, rv, &o->err);
+}
+
+static int open_and_replay(struct offline *o)
+{
+    int rv = try_open_and_replay(o);
+
+    for (int i = 1; i < TRIES && rv == VXC_EBUSY; i++) {
+        close_all(o);
+        rv = try_open_and_replay(o);
+    }
+    return rv;
+}
+
+/* Returns 0 if the rows that were read can be printed, or an exit status after a message. */
+static int check_reads(struct offline *o)
+{
+    const int code = o->table != NULL ? vxc_table_error(o->table, &o->err) : VXC_OK;
+    const int rv = vxc_state_view_check(o->view, code, &o->err);
+
+    return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : 0;
 }
 
 /* One page of rows: the state machine counts the items of its pairs. *left counts what may be
@@ -185,26 +259,23 @@ static int show_rows(struct offline *o, uint64_t left)
     int rv = 0;
 
     vxc_out_begin(&o->cli->out, columns);
-    while (rv == 0 && left > 0) {
+    while (rv == 0 && left > 0 && !ferror(o->cli->out.file)) {
         vxc_fsm_query(o->fsm, &query, &result);
-        if (result.code != VXC_OK) {
+        rv = check_reads(o);
+        if (rv == 0 && result.code != VXC_OK) {
             rv = vxc_cli_fail_code(o->cli, result.code, result.text);
-            break;
         }
-        rv = show_page(o, result.value, &left);
-        if (result.next.data == NULL) {
+        rv = rv != 0 ? rv : show_page(o, result.value, &left);
+        if (rv != 0 || result.next.data == NULL) {
             break;
         }
         vxc_buffer_clear(&cursor);
-        if (rv == 0 && vxc_buffer_append(&cursor, result.next.data, result.next.size) != VXC_OK) {
+        if (vxc_buffer_append(&cursor, result.next.data, result.next.size) != VXC_OK) {
             rv = vxc_cli_fail_code(o->cli, VXC_ENOMEM, "");
         }
         query.key = vxc_buffer_slice(&cursor);
     }
     vxc_buffer_free(&cursor);
-    if (rv == 0 && vxc_table_error(o->table, &o->err) != VXC_OK) {
-        rv = vxc_cli_fail_code(o->cli, o->err.code, o->err.text);
-    }
     if (rv == 0 || o->cli->out.rows > 0) {
         vxc_out_end(&o->cli->out);
     }
@@ -213,13 +284,8 @@ static int show_rows(struct offline *o, uint64_t left)
 
 static int dump_state(struct offline *o, uint64_t left)
 {
-    int rv = open_and_replay(o);
+    const int rv = open_and_replay(o);
 
-    for (int i = 1; i < TRIES && (rv == VXC_ECORRUPT || rv == VXC_ENOTFOUND || rv == VXC_EBUSY);
-         i++) {
-        close_all(o); /* damage stays, a running node's truncation does not */
-        rv = open_and_replay(o);
-    }
     return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : show_rows(o, left);
 }
 
@@ -282,6 +348,7 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
     struct vxc_buffer described = {0};
     struct vxc_entry_head head;
     struct vxc_slice rest, bytes;
+    int status = 0;
     int rv = vxc_entry_read_head(entry->payload, &head, &rest);
 
     if (rv != VXC_OK) {
@@ -291,21 +358,23 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
         show_line(o, entry, "tick", &head, 0, vxc_slice(NULL, 0));
         (*left)--;
     }
-    for (uint32_t i = 0; rv == VXC_OK && *left > 0 && i < head.count; i++) {
+    for (uint32_t i = 0; rv == VXC_OK && status == 0 && *left > 0 && i < head.count; i++) {
         struct vxc_command command;
         vxc_buffer_clear(&described);
         rv = vxc_entry_next(&rest, &bytes);
         rv = rv != VXC_OK ? rv : vxc_command_decode(bytes, &command);
         rv = rv != VXC_OK ? rv : describe(o, &command, &described);
-        if (rv == VXC_OK &&
+        status = check_reads(o);
+        if (rv == VXC_OK && status == 0 &&
             !(o->only_writes && (vxc_op_info(command.op)->traits & VXC_TRAIT_INTERNAL) != 0)) {
             show_line(o, entry, "command", &head, i, vxc_buffer_slice(&described));
             (*left)--;
         }
     }
     vxc_buffer_free(&described);
-    return rv != VXC_OK ? fail_entry(o, entry->index, rv, "cannot decode a command in the entry")
-                        : 0;
+    return rv != VXC_OK && status == 0
+               ? fail_entry(o, entry->index, rv, "cannot decode a command in the entry")
+               : status;
 }
 
 static int show_entries(struct offline *o, uint64_t after, uint64_t left)

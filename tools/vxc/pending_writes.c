@@ -17,7 +17,17 @@ struct pending_wait {
     bool has_node;
 };
 
-static bool has_node(const char *data)
+/* Releases up to 0.2.0 use only flock(), and the portable node only a record lock. No node runs on a
+ * file system without locks. */
+bool vxc_share_directory_lock(int fd)
+{
+    const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+
+    return (flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
+           (fcntl(fd, F_OFD_SETLK, &shared) == 0 || errno != EWOULDBLOCK);
+}
+
+bool vxc_has_running_node(const char *data)
 {
     char path[PATH_MAX];
     bool locked;
@@ -28,7 +38,7 @@ static bool has_node(const char *data)
     if (fd < 0) {
         return errno == EACCES; /* the writer may be a running node, which would never finish */
     }
-    locked = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    locked = !vxc_share_directory_lock(fd);
     (void)close(fd); /* releases the lock; a starting node retries */
     return locked;
 }
@@ -37,7 +47,7 @@ static bool on_wait(void *data, const char *name, bool report)
 {
     struct pending_wait *w = data;
 
-    w->has_node = has_node(w->data);
+    w->has_node = vxc_has_running_node(w->data);
     if (report) {
         vxc_cli_warn("waiting for %s/log/%s: an earlier process can still write to it (see vxc "
                      "explain log_write_awaited)",

@@ -4,7 +4,16 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
+
 struct vxc_progress_bar;
+
+/* Takes a shared lock on the open file DATA/lock, which excludes every kind of node until the file
+ * is closed. False if a node holds it. */
+bool vxc_share_directory_lock(int fd);
+
+/* Whether a node is running in the directory `data`; true if this user may not test that. */
+bool vxc_has_running_node(const char *data);
 
 /* Does not wait while a node is running in the directory `data`. `bar` receives the signals that
  * cancel the wait (VXC_ECANCELED); NULL if the command does not block them. */

@@ -110,6 +110,16 @@ static bool is_native(const union mutex *mutex)
 
 /* ---- the file ---- */
 
+int vxc_lmdb_lock_fd(const struct vxc_lmdb_lock *lock)
+{
+    return lock->fd;
+}
+
+uint64_t vxc_lmdb_lock_txnid(const struct vxc_lmdb_lock *lock)
+{
+    return __atomic_load_n(&lock->header->txnid, __ATOMIC_ACQUIRE);
+}
+
 static bool is_compatible(const struct vxc_lmdb_lock *lock)
 {
     struct header header;
@@ -187,7 +197,7 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
         struct vxc_lmdb_lock *found = map_file(file);
 
         rc = found == NULL ? errno : claim(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
-        if (rc == 0 || (rc == EROFS && read_only)) {
+        if (rc == 0) {
             *lock = found;
             return 0;
         }

@@ -11,6 +11,7 @@
 #define VXC_STORAGE_STATE_LMDB_LOCK_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Codes in addition to those of LMDB and errno. */
 enum {
@@ -23,14 +24,18 @@ enum vxc_lmdb_mutex { VXC_LMDB_READER_MUTEX, VXC_LMDB_WRITER_MUTEX };
 struct vxc_lmdb_lock;
 
 /* Makes sure that mdb_env_open() can use the lock file in the directory `path` without blocking.
- * A writer replaces a file that is unusable, unless another program may be writing. *lock is NULL
- * on a read-only file system, where LMDB uses none; the other functions accept that. */
+ * A writer replaces a file that is unusable, unless another program may be writing. */
 int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock);
 /* Only after the environment is closed, because it releases LMDB's file locks. */
 void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock);
 
+/* Borrowed. Closing any descriptor of the file would release LMDB's file locks. */
+int vxc_lmdb_lock_fd(const struct vxc_lmdb_lock *lock);
+/* While the environment is open: the latest commit that is recorded in the file. */
+uint64_t vxc_lmdb_lock_txnid(const struct vxc_lmdb_lock *lock);
+
 /* While the environment is open, on any thread: the id of the thread that holds the mutex, in its
- * own PID namespace; 0 = none. */
+ * own PID namespace; 0 = none, or `lock` is NULL. */
 int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
 /* Waits up to two seconds for it to be free. Returns 0 or VXC_LMDB_LOCK_HELD. */
 int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "storage/state/store_figures.h"
+#include "tools/vxc/state_view.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -112,12 +113,16 @@ void vxc_debug_write_files(void *data, FILE *out)
 void vxc_debug_write_state(void *data, FILE *out)
 {
     const struct vxc_doctor *d = data;
-    char path[PATH_MAX + 16];
+    struct vxc_inspection *view = NULL;
+    struct vxc_error err = {0};
+    const int rv = vxc_state_view_open(d->data, &view, &err);
 
-    (void)snprintf(path, sizeof path, "%s/state", d->data);
-    if (access(path, F_OK) != 0) {
-        (void)fprintf(out, "cannot access the state: %s\n", strerror(errno));
-        return;
+    if (rv == 0) {
+        vxc_store_write_figures(vxc_inspection_env(view), out);
     }
-    vxc_store_write_figures(path, out);
+    if (vxc_state_view_check(view, rv, &err) != 0) {
+        (void)fprintf(out, "cannot access the state: %s\n", err.text);
+    }
+    (void)fflush(out);
+    vxc_state_view_close(view);
 }

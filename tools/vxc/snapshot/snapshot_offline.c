@@ -3,7 +3,7 @@
  *
  * The data directory is only read: it may be a read-only copy. Its state is copied into a temporary
  * file, brought up to the end of the log there, and saved. The lock of the directory is shared
- * meanwhile, so that no node runs there and none begins to. */
+ * until the copy is complete, so that no node runs there and none begins to. */
 #include "base/clock.h"
 #include "base/crc.h"
 #include "base/error.h"
@@ -27,7 +27,6 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -82,16 +81,28 @@ static int say_locked(struct work *w)
 static int take_lock(struct work *w)
 {
     w->lock = openat(w->folder, "lock", O_RDONLY | O_CLOEXEC);
-    for (int i = 0; w->lock >= 0 && flock(w->lock, LOCK_SH | LOCK_NB) != 0; i++) {
-        if (errno != EWOULDBLOCK) {
-            return 0; /* a filesystem without locks has no running node either */
-        }
+    for (int i = 0; w->lock >= 0 && !vxc_share_directory_lock(w->lock); i++) {
         if (i == LOCK_TRIES) {
             return say_locked(w);
         }
         (void)usleep(LOCK_PAUSE_US);
     }
     return w->lock >= 0 || errno == ENOENT ? 0 : failed(w, "open", "lock");
+}
+
+/* Returns `rv`, the result of reading the directory, unless a node may have changed it. */
+static int release_lock(struct work *w, int rv)
+{
+    if (w->lock >= 0) {
+        (void)close(w->lock); /* read-only */
+        w->lock = -1;
+    } else if (has(w, "lock")) {
+        return vxc_error_set(&w->err, VXC_ELOCKED,
+                             "a node started in %s while it was being read: stop the node first, "
+                             "or omit --data to save from the running node",
+                             w->data);
+    }
+    return rv;
 }
 
 /* For the image's header. A copy without the file is as good. */
@@ -261,6 +272,15 @@ static int catch_up(struct work *w)
     return 0;
 }
 
+static int read_directory(struct work *w)
+{
+    int rv = open_log(w);
+
+    rv = rv != 0 ? rv : open_state(w);
+    rv = rv != 0 ? rv : catch_up(w);
+    return release_lock(w, rv);
+}
+
 /* ---- the file ---- */
 
 /* An image has its counts at its end, and is read back before that counts: so it is made whole
@@ -358,9 +378,7 @@ int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compressio
         return rv;
     }
     rv = open_data(&w);
-    rv = rv != 0 ? rv : open_log(&w);
-    rv = rv != 0 ? rv : open_state(&w);
-    rv = rv != 0 ? rv : catch_up(&w);
+    rv = rv != 0 ? rv : read_directory(&w);
     rv = rv != 0 ? rv : write_image(&w, compression);
     vxc_progress_end(&w.bar);
     if (rv == 0) {

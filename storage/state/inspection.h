@@ -1,0 +1,40 @@
+/* A view of a state that a node in another process may be changing.
+ *
+ * The view is a read transaction. It is *registered* if it has a slot in lock.mdb, and a node that
+ * uses the same lock file then preserves its pages and those of all later commits. A reader that
+ * cannot write lock.mdb has no slot, and a node may use another lock file if that was deleted or
+ * replaced. No reader can prevent this without blocking the node.
+ *
+ * So whatever was read, including an error or a crash, is meaningful only if
+ * vxc_inspection_is_valid() is true afterwards. */
+#ifndef VXC_STORAGE_STATE_INSPECTION_H
+#define VXC_STORAGE_STATE_INSPECTION_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+struct MDB_env;
+struct vxc_inspection;
+
+/* Opens the state in the directory `path`, which must not be open in this process. Reads only the
+ * meta pages. The errors are those of verify.h, and VXC_EBUSY if the files were being replaced. */
+int vxc_inspection_open(const char *path, struct vxc_inspection **inspection,
+                        struct vxc_error *err);
+
+/* 0 if the view is registered, and otherwise the errno value of opening lock.mdb. */
+int vxc_inspection_lock_error(const struct vxc_inspection *inspection);
+
+/* Verifies the latest commit, like vxc_verify_state(). */
+int vxc_inspection_verify(const struct vxc_inspection *inspection, struct vxc_error *err);
+
+/* Borrowed. Its transactions are valid as long as the view is. */
+struct MDB_env *vxc_inspection_env(const struct vxc_inspection *inspection);
+
+/* False once a node may have overwritten pages of the view. Safe in a signal handler. */
+bool vxc_inspection_is_valid(struct vxc_inspection *inspection);
+
+/* Accepts NULL. */
+void vxc_inspection_close(struct vxc_inspection *inspection);
+
+#endif
