@@ -241,7 +241,9 @@ static int copy_some(struct vxc_import_input *in)
     if (size < 0) {
         return errno == EINTR || errno == EAGAIN ? 0 : fail_io(in);
     }
-    if (size > 0 && vxc_disk_write(in->spool_fd, in->size, piece, (size_t)size) != 0) {
+    if (size > 0 &&
+        (vxc_disk_write(in->spool_fd, in->size, piece, (size_t)size) != 0 ||
+         vxc_disk_trickle(&in->spool_trickle, in->spool_fd, in->size + (uint64_t)size) != 0)) {
         return fail_spool(in, errno);
     }
     in->size += (uint64_t)size;

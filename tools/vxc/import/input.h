@@ -6,6 +6,7 @@
 #ifndef VXC_TOOLS_IMPORT_INPUT_H
 #define VXC_TOOLS_IMPORT_INPUT_H
 
+#include "storage/disk/disk.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/entry_line.h"
 #include "tools/vxc/text/lines.h"
@@ -29,6 +30,7 @@ struct vxc_import_input {
     int fd;
     int spool_fd; /* -1 for a regular file */
     off_t start;  /* of the input in a regular file */
+    struct vxc_disk_trickle spool_trickle;
     bool has_begun, has_ended;
     bool has_remedy;
     struct vxc_remedy remedy;

@@ -19,6 +19,7 @@ enum { COPY_SIZE = 1024 * 1024 }; /* bytes at a time */
 static int copy(struct vxc_cli *cli, const char *name, int from, int to)
 {
     void *piece = vxc_malloc(COPY_SIZE);
+    struct vxc_disk_trickle trickle = {0};
     uint64_t at = 0;
     ssize_t size = 1;
     int error;
@@ -32,7 +33,8 @@ static int copy(struct vxc_cli *cli, const char *name, int from, int to)
             size = 1;
             continue;
         }
-        if (size > 0 && vxc_disk_write(to, at, piece, (size_t)size) != 0) {
+        if (size > 0 && (vxc_disk_write(to, at, piece, (size_t)size) != 0 ||
+                         vxc_disk_trickle(&trickle, to, at + (uint64_t)size) != 0)) {
             break;
         }
         at += size > 0 ? (uint64_t)size : 0;

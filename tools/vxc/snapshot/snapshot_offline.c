@@ -162,6 +162,7 @@ static int open_data(struct work *w)
 
 static int copy_bytes(struct work *w, int from, int to, uint64_t size)
 {
+    struct vxc_disk_trickle trickle = {0};
     void *piece = vxc_malloc(COPY_SIZE);
     int rv = piece == NULL ? vxc_error_set(&w->err, VXC_ENOMEM, "out of memory") : 0;
 
@@ -170,7 +171,8 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
 
         if (vxc_disk_read(from, at, piece, count) != 0) {
             rv = failed(w, "read", "state/data.mdb");
-        } else if (vxc_disk_write(to, at, piece, count) != 0) {
+        } else if (vxc_disk_write(to, at, piece, count) != 0 ||
+                   vxc_disk_trickle(&trickle, to, at + count) != 0) {
             rv = vxc_error_set(
                 &w->err, vxc_error_from_errno(errno),
                 "cannot copy the state to %s: %s; set TMPDIR to a directory with more free space",
