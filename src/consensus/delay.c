@@ -5,9 +5,28 @@
 
 #include <stdbool.h>
 
+enum {
+    /* Fast entries for this long show a recovery. A primary needs longer to find itself impaired. */
+    RECOVERY_MS = 1000,
+    OUTAGE_MS_MIN = 250, /* a lower peak is ordinary variation, and delays no handover */
+};
+
 static bool is_waiting(uint64_t index, uint64_t entered, uint64_t completed)
 {
     return completed < vxc_min_u64(index, entered); /* the log can be truncated */
+}
+
+/* An idle stage keeps its peak, because its last entry was a slow one. */
+static void note_recovery(struct vxc_delay *delay, uint64_t step_ms)
+{
+    const uint64_t peak_ms = vxc_delay_peak_ms(delay);
+    const uint64_t recent_ms = vxc_max_u64(delay->age_ms, delay->last_ms);
+    const bool is_fast = peak_ms >= OUTAGE_MS_MIN && recent_ms * VXC_HANDOVER_SPEEDUP_MIN < peak_ms;
+
+    delay->fast_ms = is_fast ? delay->fast_ms + step_ms : 0;
+    if (delay->fast_ms >= RECOVERY_MS) {
+        delay->peaks_ms[0] = delay->peaks_ms[1] = recent_ms;
+    }
 }
 
 void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entered,
@@ -37,6 +56,7 @@ void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entere
         delay->next_index = entered;
         delay->next_age_ms = 0;
     }
+    note_recovery(delay, step_ms);
 }
 
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay)

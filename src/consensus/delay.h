@@ -14,6 +14,7 @@ struct vxc_delay {
     uint64_t last_ms;     /* that the previous one took */
     uint64_t peaks_ms[2]; /* the highest age in this period and in the previous one */
     uint64_t period_ms;   /* elapsed of this period */
+    uint64_t fast_ms;     /* for which all entries have been much faster than the peak */
 };
 
 /* `step_ms` have passed. The stage has received the entries up to `entered`, and completed those up
@@ -23,7 +24,7 @@ void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entere
 
 /* What a new entry can expect; 0 if none waits. */
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);
-/* The highest delay of the last one to two VXC_DELAY_PEAK_MS. */
+/* The highest delay of the last one to two VXC_DELAY_PEAK_MS, unless the stage has recovered. */
 uint64_t vxc_delay_peak_ms(const struct vxc_delay *delay);
 
 #endif

@@ -76,7 +76,7 @@ static bool has_faster_log(const struct vxc_replica *replica, const struct vxc_r
     if (match_of(replica, peer) <= vxc_log_durable_index(replica->options.log)) {
         return false;
     }
-    /* This does not use the reported peak, which outlasts the recovery of a disk. */
+    /* This does not use the reported peak, which a recovered disk keeps while it is idle. */
     if (replica->disk.hangs && replica->disk.behind_ms >= replica->options.election_timeout_ms &&
         replica->fitness.updated_ms >= peer->slow_log_ms + vxc_replica_slow_ms(replica)) {
         return true;

@@ -281,6 +281,21 @@ static void trickle_for(int count)
     }
 }
 
+static void a_slow_link_hands_over_to_members_that_have_just_recovered(void **state)
+{
+    (void)state;
+    for (uint64_t id = 1; id <= c.count; id++) {
+        delay_log(id);
+    }
+    write_for(3 * SECOND);
+    memset(disks, 0, sizeof disks);
+    write_for(SECOND / 2);
+    assert_int_equal(elections(), 0);
+    write_async(1);
+    trickle_for(17 * SECOND / 10);
+    assert_int_not_equal(replica(first)->handover.heir, 0);
+}
+
 static void a_slow_link_counts_although_an_entry_gets_through(void **state)
 {
     (void)state;
@@ -454,6 +469,7 @@ int main(void)
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
         TEST(a_slow_link_counts_although_an_entry_gets_through),
+        TEST(a_slow_link_hands_over_to_members_that_have_just_recovered),
         cmocka_unit_test(the_delay_of_an_entry_includes_its_wait_behind_another),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
