@@ -1,6 +1,7 @@
 #include "storage/state/table_internal.h"
 
 #include "base/memory.h"
+#include "base/planted.h"
 
 enum {
     OPEN_WORK = 4,        /* units of work for positioning a scan */
@@ -408,6 +409,17 @@ static bool is_left_behind(struct vxc_table_scan *scan, const struct candidate *
            vxc_load_be64(row->key.data + VXC_ROW_OBJECT_ID_SIZE) != scan->header_generation;
 }
 
+/* A cleared object can have any number of rows that wait to be reclaimed. */
+static void skip_generation(struct vxc_table_scan *scan, struct vxc_slice key)
+{
+    if (key.size >= VXC_ROW_ELEMENT_KEY_MIN && !VXC_PLANTED(scan_reads_cleared_rows)) {
+        key_after_prefix(&scan->from, vxc_slice(key.data, VXC_ROW_ELEMENT_KEY_MIN));
+        scan->after = scan->stored_loaded = scan->stored_ended = false;
+        vxc_store_cursor_close(scan->stored);
+        open_sources(scan);
+    }
+}
+
 /* ---- next ---- */
 
 /* A stored header carries the storage thread's digest, a resident one never does. */
@@ -435,7 +447,11 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
         if (scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) {
             continue;
         }
-        if ((scan->whole_objects && is_left_behind(scan, &row)) || row.dead) {
+        if (scan->whole_objects && is_left_behind(scan, &row)) {
+            skip_generation(scan, row.key);
+            continue;
+        }
+        if (row.dead) {
             dead_rows++;
             continue;
         }
