@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "base/order.h"
 #include "base/planted.h"
+#include "fsm/prefetch.h"
 
 #include <inttypes.h>
 
@@ -85,8 +86,8 @@ static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log
            entry->term == vxc_log_term(replica->options.log, entry->index - 1);
 }
 
-/* Applies the next entry, which may pause. Returns its size. */
-static size_t apply_next(struct vxc_replica *replica)
+/* Applies the next entry, which may pause. Adds its size to *bytes. False if it cannot begin yet. */
+static bool apply_next(struct vxc_replica *replica, size_t *bytes)
 {
     struct vxc_error err = {0};
     struct vxc_buffer copy = {0};
@@ -95,6 +96,10 @@ static size_t apply_next(struct vxc_replica *replica)
     if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
         vxc_replica_end_unread(&err, "reading the Raft log");
+    }
+    if (entry.type == VXC_LOG_COMMAND &&
+        !vxc_fsm_prefetch_entry(replica->options.fsm, entry.payload)) {
+        return false;
     }
     /* The next read from disk overwrites this one, and callbacks may read the log. */
     if (entry.index <= replica->disk_only_index && !VXC_PLANTED(applied_without_copy)) {
@@ -124,7 +129,8 @@ static size_t apply_next(struct vxc_replica *replica)
         break;
     }
     vxc_buffer_free(&copy);
-    return entry.payload.size;
+    *bytes += entry.payload.size + VXC_LOG_BLOCK_SIZE;
+    return true;
 }
 
 /* Between entries: starts the commit that is due by size. True while that has to wait. */
@@ -242,10 +248,10 @@ bool vxc_replica_advance(struct vxc_replica *replica)
     if (vxc_fsm_is_paused(fsm)) {
         continue_entry(replica, begun_ns / 1000000);
     } else {
-        do {
-            bytes += apply_next(replica) + VXC_LOG_BLOCK_SIZE;
-        } while (after_apply(replica, begun_ns / 1000000) && replica->applied_index < limit &&
-                 bytes < APPLY_BYTES_PER_TURN && vxc_fsm_work(fsm) < work_end);
+        while (apply_next(replica, &bytes) && after_apply(replica, begun_ns / 1000000) &&
+               replica->applied_index < limit && bytes < APPLY_BYTES_PER_TURN &&
+               vxc_fsm_work(fsm) < work_end) {
+        }
     }
     release_log(replica);
     replica->applying = false;

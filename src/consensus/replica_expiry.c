@@ -10,6 +10,7 @@
 
 #include "base/order.h"
 #include "base/planted.h"
+#include "fsm/prefetch.h"
 
 enum {
     WORK_PER_ROW = 16,     /* units of apply work, so that a batch takes about one turn */
@@ -21,11 +22,27 @@ enum {
     COMMANDS_PER_ROW = 8, /* any load earns this share, because it also slows the checkpoints */
     CREDIT_MS = 500,      /* what writes have earned is kept for one to two such periods */
     RETRY_MS = 100,
+    STALL_US_MAX =
+        50000, /* that a write may wait behind expired rows that are read from the disk */
 };
 
 static uint64_t batch_rows(const struct vxc_replica *replica)
 {
     return vxc_min_u64(VXC_REAP_ROWS_PER_ENTRY, replica->options.apply_work / WORK_PER_ROW + 1);
+}
+
+/* The rows that can be read within STALL_US_MAX. Their cost is unknown at first, so a node that has
+ * been waiting for its disk starts with a few. */
+static uint64_t readable_rows(const struct vxc_replica *replica)
+{
+    const struct vxc_replica_expiry *e = &replica->expiry;
+
+    if (vxc_fsm_stalled_us(replica->options.fsm) < STALL_US_MAX ||
+        VXC_PLANTED(expiry_ignores_stalls)) {
+        return UINT64_MAX;
+    }
+    return vxc_max_u64(e->examined_rows * STALL_US_MAX / (e->stalled_us + STALL_US_MAX / 2),
+                       VXC_REAP_ROWS_PER_ENTRY / VXC_EXPIRY_SLOW_DIVISOR);
 }
 
 /* The window, as far as memory and disk space permit now. A removal changes two rows. */
@@ -65,14 +82,19 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
     e->seen_commands += share * COMMANDS_PER_ROW;
     /* A steady load needs no checkpoints, but a bulk load must not save up for its own expiry. */
     if (now_ms - e->period_ms >= CREDIT_MS) {
-        const uint64_t recent = now_ms - e->period_ms < 2 * CREDIT_MS ? e->period_rows : 0;
+        const uint64_t periods = vxc_min_u64((now_ms - e->period_ms) / CREDIT_MS, 63);
+        const uint64_t recent = periods == 1 ? e->period_rows : 0;
 
         e->budget_rows = vxc_min_u64(e->budget_rows,
                                      e->seen.backlog_rows + window_rows(replica) + recent + earned);
+        e->examined_rows >>= periods;
+        e->stalled_us >>= periods;
         e->period_ms = now_ms;
         e->period_rows = 0;
     }
     e->period_rows += earned;
+    e->examined_rows += now.examined_total - e->seen.examined_total;
+    e->stalled_us += now.stalled_us_total - e->seen.stalled_us_total;
     e->seen = now;
     e->earned_rows = vxc_min_u64(e->earned_rows, e->budget_rows);
 }
@@ -138,8 +160,8 @@ static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_expiry *e = &replica->expiry;
     const uint64_t batch = batch_rows(replica);
     const uint64_t budget = VXC_PLANTED(expiry_without_budget) ? UINT64_MAX : e->budget_rows;
-    const uint64_t rows =
-        vxc_min_u64(budget, vxc_min_u64(batch + e->earned_rows, BATCHES_MAX * batch));
+    const uint64_t rows = vxc_min_u64(vxc_min_u64(budget, readable_rows(replica)),
+                                      vxc_min_u64(batch + e->earned_rows, BATCHES_MAX * batch));
 
     e->earned_rows = 0;
     vxc_fsm_plan_expiry(replica->options.fsm, rows, replica, propose_batch);
@@ -199,9 +221,13 @@ uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
 
-    return vxc_fsm_format(fsm) >= VXC_FORMAT_EXPIRY && replica->expiry.term == replica->term &&
-                   (replica->expiry.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY ||
-                    vxc_fsm_has_expired(fsm))
-               ? VXC_ENTRY_DEFERS_EXPIRY
-               : 0;
+    if (vxc_fsm_format(fsm) < VXC_FORMAT_EXPIRY || replica->expiry.term != replica->term) {
+        return 0;
+    }
+    const bool defers =
+        replica->expiry.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm);
+
+    return (
+        uint8_t)((defers ? VXC_ENTRY_DEFERS_EXPIRY : 0) |
+                 (readable_rows(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0));
 }

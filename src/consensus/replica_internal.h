@@ -280,12 +280,13 @@ struct vxc_replica_expiry {
     uint64_t period_rows; /* likewise, since period_ms */
     uint64_t period_ms;
     uint64_t window_batches;
-    struct vxc_expiry_stats seen; /* at the last update of the budget */
-    uint64_t seen_commands;       /* likewise */
-    uint64_t proposed_index;      /* of the last EXPIRE command */
-    uint64_t retry_ms;            /* after it was rejected */
-    uint64_t checkpoint_index;    /* that is awaited; 0 = none */
-    uint64_t checkpoint_ms;       /* when it was proposed */
+    uint64_t examined_rows, stalled_us; /* for expiry; halved with each period */
+    struct vxc_expiry_stats seen;       /* at the last update of the budget */
+    uint64_t seen_commands;             /* likewise */
+    uint64_t proposed_index;            /* of the last EXPIRE command */
+    uint64_t retry_ms;                  /* after it was rejected */
+    uint64_t checkpoint_index;          /* that is awaited; 0 = none */
+    uint64_t checkpoint_ms;             /* when it was proposed */
     uint64_t missed_index; /* of the last checkpoint that a follower did not commit in time */
     uint64_t refill_ms;    /* when the next window starts; 0 = not scheduled */
 };

@@ -304,7 +304,7 @@ int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head, str
     if (!vxc_reader_ok(&reader)) {
         return VXC_ECORRUPT;
     }
-    if (format > VXC_ENTRY_FORMAT || read.flags > VXC_ENTRY_DEFERS_EXPIRY) {
+    if (format > VXC_ENTRY_FORMAT || read.flags > VXC_ENTRY_FLAGS) {
         return VXC_EVERSION;
     }
     if (format == 0 || read.count > VXC_ENTRY_COMMANDS_MAX) {

@@ -106,8 +106,12 @@ int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command);
 
 enum { VXC_ENTRY_HEAD_SIZE = 1 + 1 + 8 + 4, VXC_ENTRY_FORMAT = 1 };
 
-/* A flag of format 6: the entry does not start by removing expired map entries (expiry.h). */
-enum { VXC_ENTRY_DEFERS_EXPIRY = 1 };
+/* Flags of format 6 (expiry.h). */
+enum {
+    VXC_ENTRY_DEFERS_EXPIRY = 1, /* the entry does not start by removing expired map entries */
+    VXC_ENTRY_SLOWS_EXPIRY = 2,  /* it examines fewer deadlines, and sends fewer expiry events */
+    VXC_ENTRY_FLAGS = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY,
+};
 
 struct vxc_entry_head {
     uint8_t flags;

@@ -17,6 +17,7 @@
 #include "fsm/horizon.h"
 #include "fsm/memory.h"
 #include "fsm/objects/lock_row.h"
+#include "fsm/prefetch_step.h"
 
 enum { DUE_SIZE = 8, HEAD_SIZE = DUE_SIZE + 1, RUN_SIZE = 3 * 8 + 4 };
 
@@ -125,15 +126,17 @@ struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms)
                                vxc_row_key_slice(&from), false);
 }
 
-static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t id,
-                                       uint64_t generation)
+/* The deadlines of the next run of an EXPIRE command, and the number of those to remove. */
+static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *runs, uint64_t *rows)
 {
+    const uint64_t due_ms = vxc_reader_u64(runs);
     struct vxc_row_key prefix;
 
     row_key_of(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
                &prefix);
-    vxc_row_key_u64(&prefix, id);
-    vxc_row_key_u64(&prefix, generation);
+    vxc_row_key_u64(&prefix, vxc_reader_u64(runs)); /* the map's id */
+    vxc_row_key_u64(&prefix, vxc_reader_u64(runs)); /* its generation */
+    *rows = vxc_reader_u32(runs);
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
                                vxc_row_key_slice(&prefix), false);
 }
@@ -247,15 +250,15 @@ static void reap_map_entries(struct vxc_fsm *fsm)
     }
 }
 
-void vxc_deadlines_reap(struct vxc_fsm *fsm, bool defers_expiry)
+void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags)
 {
     if (fsm->stamp_ms >= fsm->next_due_ms) {
         fsm->next_due_ms = collect_due(fsm, scan_ordered(fsm), VXC_REAP_ROWS_PER_ENTRY);
         reap_collected(fsm);
     }
     fsm->time_ms = vxc_max_u64(fsm->time_ms, vxc_min_u64(fsm->next_due_ms, fsm->stamp_ms));
-    vxc_horizon_advance(fsm);
-    if (!defers_expiry && vxc_fsm_has_expired(fsm)) {
+    vxc_horizon_advance(fsm, entry_flags);
+    if ((entry_flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_has_expired(fsm)) {
         reap_map_entries(fsm);
     }
 }
@@ -271,13 +274,11 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     while (left > 0 && vxc_reader_left(&runs) > 0) {
-        const uint64_t due_ms = vxc_reader_u64(&runs);
-        const uint64_t id = vxc_reader_u64(&runs);
-        const uint64_t generation = vxc_reader_u64(&runs);
-        const uint64_t rows = vxc_min_u64(left, vxc_reader_u32(&runs));
+        uint64_t rows;
+        struct vxc_table_scan *scan = scan_run(fsm, &runs, &rows);
 
-        /* The rest of the run is already counted. */
-        (void)collect_due(fsm, scan_run(fsm, due_ms, id, generation), rows);
+        rows = vxc_min_u64(left, rows);
+        (void)collect_due(fsm, scan, rows); /* the rest of the run is already counted */
         reap_collected(fsm);
         left -= rows;
     }
@@ -313,4 +314,47 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
     vxc_table_scan_close(scan);
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, position,
                   vxc_slice(last.data, count == 0 ? last.size : 0), vxc_slice(NULL, 0));
+}
+
+/* ---- prefetching ---- */
+
+/* Closes the scan. */
+static void prefetch_due(struct vxc_prefetch_step *step, struct vxc_table_scan *scan, uint64_t rows,
+                         uint64_t stamp_ms)
+{
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
+
+    while (!step->is_stopped && rows-- > 0 && vxc_table_scan_next(scan, &key, &body) &&
+           vxc_deadline_decode(key, &deadline) && deadline.due_ms <= stamp_ms) {
+        vxc_prefetch_deadline(step, &deadline, true);
+    }
+    vxc_table_scan_close(scan);
+}
+
+void vxc_deadlines_prefetch_entry(struct vxc_prefetch_step *step, const struct vxc_entry_head *head)
+{
+    struct vxc_fsm *fsm = step->fsm;
+
+    if (head->stamp_ms >= fsm->next_due_ms) {
+        prefetch_due(step, scan_ordered(fsm), VXC_REAP_ROWS_PER_ENTRY, head->stamp_ms);
+    }
+    if ((head->flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_is_cold(fsm) &&
+        (head->stamp_ms >= fsm->next_expiry_ms || vxc_fsm_has_expired(fsm))) {
+        prefetch_due(step, vxc_deadlines_scan(fsm, 0), VXC_EXPIRY_ROWS_PER_ENTRY, head->stamp_ms);
+    }
+}
+
+void vxc_deadlines_prefetch_command(struct vxc_prefetch_step *step,
+                                    const struct vxc_command *command)
+{
+    struct vxc_reader runs = vxc_reader(command->value);
+
+    while (!step->is_stopped && step->item < VXC_REAP_ROWS_PER_ENTRY &&
+           vxc_reader_left(&runs) >= RUN_SIZE) {
+        uint64_t rows;
+        struct vxc_table_scan *scan = scan_run(step->fsm, &runs, &rows);
+
+        prefetch_due(step, scan, rows, step->fsm->stamp_ms);
+    }
 }

@@ -27,7 +27,7 @@ void vxc_deadlines_load(struct vxc_fsm *fsm);
 bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
 
 /* Starts a log entry: moves effective time to fsm->stamp_ms, and removes what is due. */
-void vxc_deadlines_reap(struct vxc_fsm *fsm, bool defers_expiry);
+void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);
 
 /* EXPIRE */
 void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,

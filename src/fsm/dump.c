@@ -89,8 +89,10 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
     struct vxc_slice key, body;
 
     while (!dump->full && vxc_table_scan_next(scan, &key, &body)) {
-        if ((dump->looked_at++ >= LOOKED_AT_MAX && dump->address.size == 0) ||
-            !dump_row(dump, db, key, body)) {
+        const bool is_long = dump->looked_at++ >= LOOKED_AT_MAX ||
+                             (dump->tail_size != 0 && vxc_page_is_stalled(&dump->page));
+
+        if ((is_long && dump->address.size == 0) || !dump_row(dump, db, key, body)) {
             dump->full = true;
         }
     }

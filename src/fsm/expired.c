@@ -484,5 +484,7 @@ struct vxc_expiry_stats vxc_fsm_expiry_stats(const struct vxc_fsm *fsm)
 {
     return (struct vxc_expiry_stats){.backlog_rows = fsm->expired->root.sum.rows,
                                      .added_total = fsm->ttls_added,
-                                     .removed_total = fsm->ttls_reaped};
+                                     .removed_total = fsm->ttls_reaped,
+                                     .examined_total = fsm->ttls_examined,
+                                     .stalled_us_total = fsm->ttls_stalled_us};
 }

@@ -22,6 +22,9 @@ enum {
     /* Deadlines that a log entry examines for watched entries, which takes a few milliseconds. Part
      * of state format 6. */
     VXC_EXPIRY_SCAN_ROWS_PER_ENTRY = 16000,
+    /* With VXC_ENTRY_SLOWS_EXPIRY, those and the events are divided by this. Reading the entries for
+     * 25 events takes 50 ms at 500 IOPS. Part of state format 6. */
+    VXC_EXPIRY_SLOW_DIVISOR = 40,
     /* Bytes of memory beyond which the backlog is counted only on demand. That is 500,000 distinct
      * deadlines or 30,000 maps. */
     VXC_EXPIRY_COUNT_BYTES_MAX = 8 * VXC_MIB,
@@ -30,9 +33,11 @@ enum {
 };
 
 struct vxc_expiry_stats {
-    uint64_t backlog_rows;  /* expired and counted, but not yet removed */
-    uint64_t added_total;   /* entries that got a TTL, since this process loaded the state */
-    uint64_t removed_total; /* by log entries and EXPIRE commands, likewise */
+    uint64_t backlog_rows;     /* expired and counted, but not yet removed */
+    uint64_t added_total;      /* entries that got a TTL, since this process loaded the state */
+    uint64_t removed_total;    /* by log entries and EXPIRE commands, likewise */
+    uint64_t examined_total;   /* rows that were needed for removals and events … */
+    uint64_t stalled_us_total; /* … and the time that prefetching them waited for the disk */
 };
 
 struct vxc_expiry_stats vxc_fsm_expiry_stats(const struct vxc_fsm *fsm);

@@ -89,6 +89,8 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_limits_free(fsm);
     vxc_expired_free(fsm);
     vxc_free(fsm->skips);
+    vxc_free(fsm->searches);
+    vxc_buffer_free(&fsm->entry.prefetch.last);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);
@@ -288,7 +290,7 @@ static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
     if (head->stamp_ms > fsm->stamp_ms) { /* time never goes back, whatever a stamp says */
         fsm->stamp_ms = head->stamp_ms;
     }
-    vxc_deadlines_reap(fsm, (head->flags & VXC_ENTRY_DEFERS_EXPIRY) != 0);
+    vxc_deadlines_reap(fsm, head->flags);
 }
 
 /* Head and commands of the entry, before anything of it is applied. */
@@ -363,6 +365,17 @@ static bool is_finished(const struct vxc_fsm *fsm)
     return fsm->applied_index == fsm->index;
 }
 
+/* One step of the reading that a command needs but cannot pause for. True if it can run now. */
+static bool prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    const bool has_many_rows = command->op == VXC_OP_TRANSACTION ||
+                               command->op == VXC_OP_STATE_SYNC || command->op == VXC_OP_EXPIRE;
+
+    return (vxc_expired_is_counted(fsm) || vxc_expired_prepare(fsm, command)) &&
+           (!has_many_rows || fsm->work_limit == 0 ||
+            vxc_fsm_prefetch(fsm, command, &fsm->entry.prefetch));
+}
+
 /* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
 static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
 {
@@ -380,7 +393,7 @@ static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
 
         fsm->position = fsm->applied_position;
         look_ahead(fsm, &pipeline, fsm->position);
-        if (!vxc_expired_is_counted(fsm) && !vxc_expired_prepare(fsm, command)) {
+        if (!prepare(fsm, command)) {
             return check_damage(fsm, err);
         }
         apply_command(fsm, command, &result);
@@ -545,12 +558,21 @@ void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
     }
 }
 
+/* The other lists are short, and clients rely on getting all application nodes at once. */
+static bool may_have_many_pages(uint16_t op)
+{
+    return vxc_op_is_on_data(op) || op == VXC_OP_LOCK_LIST || op == VXC_OP_REGISTRATION_LIST ||
+           op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP;
+}
+
 void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
 {
     vxc_buffer_clear(&fsm->scratch);
     *result = (struct vxc_result){0};
     if (vxc_op_is_query(query->op)) {
+        fsm->shortens_page = may_have_many_pages(query->op);
         execute(fsm, query, result);
+        fsm->shortens_page = false;
     } else {
         vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
     }

@@ -6,6 +6,7 @@
 #include "fsm/expiry.h"
 #include "fsm/memory.h"
 #include "fsm/objects/object.h"
+#include "fsm/prefetch_step.h"
 
 static struct vxc_slice row_key(void)
 {
@@ -59,10 +60,9 @@ static bool is_watched(struct vxc_fsm *fsm, struct recent_map *map, struct vxc_s
 }
 
 /* Moves the horizon past up to `rows` deadlines of the scan, and closes it. */
-static void pass(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows)
+static void pass(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows, uint32_t events)
 {
     const bool had_stopped = fsm->horizon.size != 0;
-    uint32_t events = VXC_REAP_ROWS_PER_ENTRY;
     struct recent_map map = {0};
     struct vxc_deadline deadline;
     struct vxc_slice key, body, watched;
@@ -99,24 +99,60 @@ static void pass(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows
 
 void vxc_horizon_create(struct vxc_fsm *fsm)
 {
-    pass(fsm, vxc_deadlines_scan(fsm, 0), 0);
+    pass(fsm, vxc_deadlines_scan(fsm, 0), 0, 0);
 }
 
-void vxc_horizon_advance(struct vxc_fsm *fsm)
+static bool must_advance(const struct vxc_fsm *fsm, uint64_t stamp_ms)
 {
-    struct vxc_table_scan *scan;
+    return fsm->horizon.size != 0 ||
+           (stamp_ms >= fsm->next_expiry_ms && fsm->next_expiry_ms != UINT64_MAX);
+}
 
-    if (fsm->horizon.size == 0 &&
-        (fsm->stamp_ms < fsm->next_expiry_ms || fsm->next_expiry_ms == UINT64_MAX)) {
+static struct vxc_table_scan *scan_from_horizon(struct vxc_fsm *fsm)
+{
+    return fsm->horizon.size == 0
+               ? vxc_deadlines_scan(fsm, fsm->next_expiry_ms)
+               : vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                                     vxc_row_key_slice(&fsm->horizon), false);
+}
+
+static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
+{
+    return (entry_flags & VXC_ENTRY_SLOWS_EXPIRY) != 0 ? limit / VXC_EXPIRY_SLOW_DIVISOR : limit;
+}
+
+void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags)
+{
+    if (must_advance(fsm, fsm->stamp_ms)) {
+        pass(fsm,
+             fsm->stats.watches == 0 ? vxc_deadlines_scan(fsm, fsm->stamp_ms + 1)
+                                     : scan_from_horizon(fsm),
+             share_of(VXC_EXPIRY_SCAN_ROWS_PER_ENTRY, entry_flags),
+             share_of(VXC_REAP_ROWS_PER_ENTRY, entry_flags));
+    }
+}
+
+void vxc_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry_head *head)
+{
+    struct vxc_fsm *fsm = step->fsm;
+    uint32_t rows = share_of(VXC_EXPIRY_SCAN_ROWS_PER_ENTRY, head->flags);
+    uint32_t events = share_of(VXC_REAP_ROWS_PER_ENTRY, head->flags);
+    struct recent_map map = {0};
+    struct vxc_deadline deadline;
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+
+    if (fsm->stats.watches == 0 || !must_advance(fsm, head->stamp_ms)) {
         return;
     }
-    if (fsm->stats.watches == 0) {
-        scan = vxc_deadlines_scan(fsm, fsm->stamp_ms + 1);
-    } else if (fsm->horizon.size == 0) {
-        scan = vxc_deadlines_scan(fsm, fsm->next_expiry_ms);
-    } else {
-        scan = vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
-                                   vxc_row_key_slice(&fsm->horizon), false);
+    scan = scan_from_horizon(fsm);
+    while (!step->is_stopped && rows-- > 0 && events > 0 &&
+           vxc_table_scan_next(scan, &key, &body) && vxc_deadline_decode(key, &deadline) &&
+           deadline.due_ms <= head->stamp_ms) {
+        const bool has_event = is_watched(fsm, &map, deadline.row);
+
+        vxc_prefetch_deadline(step, &deadline, has_event);
+        events -= has_event;
     }
-    pass(fsm, scan, VXC_EXPIRY_SCAN_ROWS_PER_ENTRY);
+    vxc_table_scan_close(scan);
 }

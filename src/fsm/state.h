@@ -44,6 +44,7 @@
 
 #include "fsm/command.h"
 #include "fsm/fsm.h"
+#include "fsm/prefetch.h"
 #include "storage/state/table.h"
 
 #include <sys/queue.h>
@@ -79,10 +80,17 @@ struct vxc_entry_progress {
     struct vxc_slice rest;  /* those that have not started */
     struct vxc_buffer copy; /* owns `rest` after the first pause */
     bool paused;
-    struct vxc_task *task;      /* owned; of the command at applied_position, if it has started */
-    struct vxc_command command; /* that command, without its slices */
+    struct vxc_prefetch prefetch; /* of the next command, or between entries of the next entry */
+    struct vxc_task *task;        /* owned; of the command at applied_position, if it has started */
+    struct vxc_command command;   /* that command, without its slices */
     void (*after_each)(void *data, uint32_t done);
     void *data;
+};
+
+struct vxc_prefetch_sampling {
+    uint64_t rows;       /* that were candidates so far */
+    uint64_t cold_until; /* up to this number, all are read */
+    uint64_t stalled_us; /* of the table, at the last one */
 };
 
 struct vxc_fsm {
@@ -128,6 +136,9 @@ struct vxc_fsm {
     struct vxc_row_key horizon; /* the first deadline that is due but not expired, or empty */
     bool is_counted_to_horizon; /* `expired` includes all before that deadline */
     uint64_t ttls_added, ttls_reaped; /* see struct vxc_expiry_stats */
+    uint64_t ttls_examined, ttls_stalled_us;
+    struct vxc_prefetch_sampling sampling;
+    bool shortens_page;      /* a query runs whose page may end early because of stalls */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
     struct vxc_error damage; /* first row met that no version of ours wrote; stops the node */
     uint64_t flushed_index;  /* what the meta row says */
@@ -148,6 +159,7 @@ struct vxc_fsm {
     struct vxc_limits *limits;
     struct vxc_expired *expired;
     struct vxc_skips *skips;     /* NULL unless a scan has met a backlog of expired entries */
+    struct vxc_skips *searches;  /* NULL until a multimap is searched for a value */
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
 
     /* Counts kept by the modules. The meta row keeps (so that a restart need not count rows):
@@ -414,6 +426,13 @@ VXC_FSM_MODULE(map)
 VXC_FSM_MODULE(set)
 VXC_FSM_MODULE(multimap)
 VXC_FSM_MODULE(counter)
+/* What a nested operation will meet: found, the value that is there, or why it will be rejected. */
+void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct vxc_result *before);
+/* The prefix of the rows for MULTIMAP_REMOVE_KEY, _GET or _SCAN. Returns their number, at most. */
+uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_row_key *prefix);
+
 void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                            struct vxc_result *result);
 /* Carries the list of a state sync out as a transaction does, wholly or not at all. False: *result
@@ -465,6 +484,7 @@ struct vxc_slice vxc_list_end(struct vxc_list_writer *list);
 /* ---- pages of scans: a list that knows when it is full (list.c) ---- */
 
 struct vxc_page {
+    uint64_t end_us; /* the value of vxc_fsm_stalled_us() at which it is complete */
     struct vxc_list_writer list;
     uint32_t row_count;
     uint32_t row_count_max;
@@ -476,6 +496,8 @@ struct vxc_page {
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* False when a row of `size` bytes of items does not fit any more: end the page then. */
 bool vxc_page_has_room(const struct vxc_page *page, size_t size);
+/* Whether it has waited so long for the disk that it takes no further row. */
+bool vxc_page_is_stalled(const struct vxc_page *page);
 /* Adds one row of one item (second == NULL) or of a pair. `tail` is what distinguishes its row key
  * within the scan (≤ 512 bytes): the next page begins behind it. */
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,

@@ -174,7 +174,8 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         }
         if (vxc_element_is_expired(fsm, key, &element)) {
             vxc_page_mark(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
-            more = ++skipped >= VXC_SCAN_PAGE_ROWS_MAX && page.row_count > 0;
+            more = (++skipped >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(&page)) &&
+                   page.row_count > 0;
             continue;
         }
         more = !vxc_page_has_room(&page, item_size(&element, what));

@@ -1,5 +1,6 @@
 /* Lists inside results, and the pages of scans made of them. */
 #include "base/check.h"
+#include "base/planted.h"
 #include "fsm/memory.h"
 #include "fsm/state.h"
 
@@ -52,7 +53,15 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
         page->size_max = VXC_SCAN_PAGE_BYTES_MAX;
     }
     page->last.size = 0;
+    page->end_us = fsm->shortens_page && !VXC_PLANTED(cold_page_is_filled)
+                       ? vxc_fsm_stalled_us(fsm) + VXC_STALL_US_PER_PAGE
+                       : UINT64_MAX;
     vxc_list_begin(fsm, &page->list);
+}
+
+bool vxc_page_is_stalled(const struct vxc_page *page)
+{
+    return vxc_fsm_stalled_us(page->list.fsm) >= page->end_us;
 }
 
 bool vxc_page_has_room(const struct vxc_page *page, size_t size)
@@ -63,7 +72,7 @@ bool vxc_page_has_room(const struct vxc_page *page, size_t size)
         return true;
     }
     return page->row_count < page->row_count_max && size <= page->size_max &&
-           used <= page->size_max - size;
+           used <= page->size_max - size && !vxc_page_is_stalled(page);
 }
 
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,

@@ -18,7 +18,11 @@
  * So keys come in their order, entries in the order of (size of key, key, value).
  */
 #include "base/check.h"
+#include "base/planted.h"
+#include "fsm/memory.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/skip.h"
+#include "fsm/task.h"
 
 enum {
     KEY_TAG = 'k',
@@ -27,6 +31,7 @@ enum {
     VALUE_PLAIN = 0,
     VALUE_HASHED = 1,
     VALUE_HASH_SIZE = 16,
+    SEARCH_WORK = VXC_STALL_US_PER_STEP * VXC_WORK_PER_STALLED_US, /* of one step of a search */
 };
 
 static_assert(KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16 + 1 + VALUE_HASH_SIZE <=
@@ -188,6 +193,101 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
     return true;
 }
 
+uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_row_key *prefix)
+{
+    struct vxc_result unused;
+    struct key_place place;
+
+    if (command->op == VXC_OP_MULTIMAP_GET || command->op == VXC_OP_MULTIMAP_REMOVE_KEY) {
+        if (!locate_key(fsm, command, &place, &unused) || !place.found) {
+            return 0;
+        }
+        entry_prefix(&place.row, prefix);
+        return place.count;
+    }
+    if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, command->namespace_id, command->name,
+                        &place.object) != 0 ||
+        place.object == NULL) {
+        return 0;
+    }
+    vxc_object_row_key(place.object, prefix);
+    vxc_row_key_u8(prefix, command->op == VXC_OP_MULTIMAP_SCAN && command->a == VXC_SCAN_KEYS
+                               ? KEY_TAG
+                               : VALUE_TAG);
+    return place.object->header.count;
+}
+
+/* ---- searches for a value, which has no index ---- */
+
+/* A search is identified by the multimap of `row` and the hash of the value. */
+static struct vxc_skip_start search_of(const struct vxc_row_key *row, struct vxc_slice value)
+{
+    struct vxc_skip_start start = {.key.size = VXC_ROW_ELEMENT_KEY_MIN + 32};
+
+    memcpy(start.key.data, row->data, VXC_ROW_ELEMENT_KEY_MIN);
+    vxc_sha256(value, start.key.data + VXC_ROW_ELEMENT_KEY_MIN);
+    return start;
+}
+
+static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
+                          struct vxc_slice value)
+{
+    const struct vxc_skip_start start = search_of(row, value);
+    struct vxc_skip *skip = vxc_skips_find(fsm->searches, &start);
+
+    if (skip != NULL &&
+        vxc_slice_compare(vxc_row_key_slice(row), vxc_row_key_slice(&skip->end)) < 0 &&
+        !VXC_PLANTED(search_misses_put)) {
+        skip->end = *row;
+    }
+}
+
+enum search { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
+
+/* Continues where the last call has stopped. Only a query may ask for more than one step. */
+static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
+{
+    const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + SEARCH_WORK : UINT64_MAX;
+    enum search outcome = SEARCH_ABSENT;
+    struct vxc_table_scan *scan;
+    struct vxc_row_key prefix;
+    struct vxc_slice key, body;
+    struct entry entry;
+
+    if (vxc_multimap_range(fsm, query, &prefix) == 0) {
+        return SEARCH_ABSENT;
+    }
+    const struct vxc_skip_start start = search_of(&prefix, query->value);
+    const struct vxc_skip *known = vxc_skips_find(fsm->searches, &start);
+    struct vxc_skip *skip = vxc_skips_claim(&fsm->searches, &start);
+    struct vxc_row_key last = known != NULL ? known->end : prefix;
+
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
+                               vxc_row_key_slice(&last), false);
+    for (uint64_t rows = 0; outcome == SEARCH_ABSENT && vxc_table_scan_next(scan, &key, &body) &&
+                            entry_decode(body, &entry) == 0;
+         rows++) {
+        vxc_row_key_set(&last, key);
+        if (vxc_slice_equal(entry.value, query->value)) {
+            outcome = SEARCH_FOUND;
+        } else if (rows > 0 && vxc_fsm_work(fsm) >= work_end) {
+            outcome = SEARCH_INCOMPLETE;
+        }
+    }
+    vxc_table_scan_close(scan);
+    if (skip != NULL) {
+        *skip = (struct vxc_skip){.start = start, .end = last};
+        vxc_skips_reserve(fsm->searches, skip, outcome == SEARCH_INCOMPLETE);
+    }
+    return outcome;
+}
+
+bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query)
+{
+    return !VXC_PLANTED(search_takes_one_turn) && search(fsm, query, true) == SEARCH_INCOMPLETE;
+}
+
 /* ---- changes ---- */
 
 static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -218,6 +318,9 @@ static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         entry_row_key(&place->row, command->value, &row);
     }
     put_entry_row(fsm, &row, command);
+    if (vxc_skips_concern(fsm->searches, &row)) {
+        rewind_search(fsm, &row, command->value);
+    }
     put_key_row(fsm, &place->row, command->key, place->found ? place->count + 1 : 1);
     vxc_object_changed(fsm, place->object, 1, (int64_t)size);
     result->found = true;
@@ -243,34 +346,87 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                       command->value);
 }
 
-static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
-                       struct key_place *place, struct vxc_result *result)
+struct key_removal {
+    struct vxc_task task;
+    uint64_t object_id;
+    struct vxc_row_key row, last; /* of the key, and of the last entry that was removed */
+    uint64_t count, size;
+    struct vxc_buffer key;
+};
+
+/* True when all are removed. Within a state sync, it cannot pause. */
+static bool remove_entries(struct vxc_fsm *fsm, struct key_removal *removal)
 {
     struct vxc_table_scan *scan;
     struct vxc_row_key prefix;
     struct vxc_slice key, body;
-    uint64_t count = 0, size = 0;
+    bool pauses = false;
 
-    entry_prefix(&place->row, &prefix);
+    entry_prefix(&removal->row, &prefix);
     scan = vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
-                               vxc_row_key_slice(&prefix), false);
-    while (vxc_table_scan_next(scan, &key, &body)) {
+                               vxc_row_key_slice(&removal->last), true);
+    while (!pauses && vxc_table_scan_next(scan, &key, &body)) {
         struct entry entry;
         if (entry_decode(body, &entry) != 0) {
             vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
             break;
         }
-        count++;
-        size += entry.key.size + entry.value.size;
+        removal->count++;
+        removal->size += entry.key.size + entry.value.size;
+        vxc_row_key_set(&removal->last, key);
         vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, key);
+        pauses = !fsm->usage_admitted && vxc_fsm_must_pause(fsm) &&
+                 !VXC_PLANTED(key_removal_takes_one_turn);
     }
     vxc_table_scan_close(scan);
-    vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&place->row));
-    vxc_object_changed(fsm, place->object, -(int64_t)count, -(int64_t)size);
+    return !pauses;
+}
+
+static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct key_removal *removal = (struct key_removal *)task;
+
+    if (!remove_entries(fsm, removal)) {
+        return false;
+    }
+    struct vxc_object *object = vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, removal->object_id);
+
+    if (object == NULL) {
+        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "multimap key without a multimap");
+        return true;
+    }
+    const struct vxc_command command = {.op = VXC_OP_MULTIMAP_REMOVE_KEY,
+                                        .namespace_id = object->header.namespace_id,
+                                        .name = object->header.name};
+
+    vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&removal->row));
+    vxc_object_changed(fsm, object, -(int64_t)removal->count, -(int64_t)removal->size);
     result->found = true;
-    result->number = (int64_t)count;
-    vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, command, command->key,
-                      vxc_slice(NULL, 0));
+    result->number = (int64_t)removal->count;
+    vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, &command,
+                      vxc_buffer_slice(&removal->key), vxc_slice(NULL, 0));
+    return true;
+}
+
+static void free_removal(struct vxc_task *task)
+{
+    vxc_buffer_free(&((struct key_removal *)task)->key);
+    vxc_free(task);
+}
+
+static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
+                       const struct key_place *place, struct vxc_result *result)
+{
+    struct key_removal *removal = vxc_must_calloc(1, sizeof *removal);
+
+    removal->task = (struct vxc_task){step_removal, free_removal, .changes_data = true};
+    removal->object_id = vxc_load_be64(place->row.data);
+    removal->row = place->row;
+    if (command->key.data != NULL) { /* an event distinguishes an empty key from none */
+        vxc_must(vxc_buffer_reserve(&removal->key, 1));
+    }
+    vxc_must(vxc_buffer_append(&removal->key, command->key.data, command->key.size));
+    vxc_task_run(fsm, &removal->task, result);
 }
 
 static void apply_key(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -411,7 +567,6 @@ static void give_empty_page(struct vxc_fsm *fsm, struct vxc_result *result)
 static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct vxc_object *object;
     struct vxc_row_key prefix;
 
     if (query->a < VXC_SCAN_KEYS || query->a > VXC_SCAN_ENTRIES) {
@@ -419,44 +574,13 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
                         "the scan mode must be 1 (keys), 2 (values) or 3 (entries)");
         return;
     }
-    if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, query->namespace_id, query->name, &object) != 0 ||
-        object == NULL) {
+    if (vxc_multimap_range(fsm, query, &prefix) == 0) {
         give_empty_page(fsm, result);
-        return;
-    }
-    vxc_object_row_key(object, &prefix);
-    if (query->a == VXC_SCAN_KEYS) {
-        vxc_row_key_u8(&prefix, KEY_TAG);
+    } else if (query->a == VXC_SCAN_KEYS) {
         scan_keys(fsm, &prefix, query, result);
     } else {
-        vxc_row_key_u8(&prefix, VALUE_TAG);
         scan_entries(fsm, &prefix, query->key, query->b, query->a == VXC_SCAN_ENTRIES, result);
     }
-}
-
-/* Looks at every entry: there is no index by value. */
-static bool contains_value(struct vxc_fsm *fsm, const struct vxc_command *query)
-{
-    struct vxc_object *object;
-    struct vxc_table_scan *scan;
-    struct vxc_row_key prefix;
-    struct vxc_slice key, body;
-    struct entry entry;
-    bool found = false;
-
-    if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, query->namespace_id, query->name, &object) != 0 ||
-        object == NULL) {
-        return false;
-    }
-    vxc_object_row_key(object, &prefix);
-    vxc_row_key_u8(&prefix, VALUE_TAG);
-    scan = vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
-                               vxc_row_key_slice(&prefix), false);
-    while (!found && vxc_table_scan_next(scan, &key, &body) && entry_decode(body, &entry) == 0) {
-        found = vxc_slice_equal(entry.value, query->value);
-    }
-    vxc_table_scan_close(scan);
-    return found;
 }
 
 static void query_key(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -505,7 +629,7 @@ void vxc_multimap_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         query_scan(fsm, query, result);
         break;
     case VXC_OP_MULTIMAP_CONTAINS_VALUE:
-        result->found = contains_value(fsm, query);
+        result->found = search(fsm, query, false) == SEARCH_FOUND;
         break;
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_CONTAINS_KEY:

@@ -2,7 +2,9 @@
  *
  * A page has at least one row if any remain, however many expired entries precede it. Those are
  * passed over several turns beforehand (vxc_fsm_scan_must_wait). A write into the range shortens
- * it, so the page still shows the state at its own index. Skips are not replicated. */
+ * it, so the page still shows the state at its own index. Skips are not replicated.
+ *
+ * The search of a multimap for a value passes the entries with other values in the same way. */
 #ifndef VXC_FSM_OBJECTS_SKIP_H
 #define VXC_FSM_OBJECTS_SKIP_H
 
@@ -10,6 +12,25 @@
 
 /* Scans that advance at the same time; others wait. Every put checks them while they exist. */
 enum { VXC_SKIPS_MAX = 16 };
+
+struct vxc_skip_start {
+    struct vxc_row_key key;
+    bool after; /* the key itself is excluded */
+};
+
+struct vxc_skip {
+    struct vxc_skip_start start;
+    struct vxc_row_key end;  /* no entry from the start to before this key is wanted */
+    uint64_t reserved_until; /* in calls; 0 once it is complete */
+};
+
+/* NULL if there is none, or `skips` is NULL. */
+struct vxc_skip *vxc_skips_find(struct vxc_skips *skips, const struct vxc_skip_start *start);
+/* Whether the start of any skip has the id and generation of this row. */
+bool vxc_skips_concern(const struct vxc_skips *skips, const struct vxc_row_key *row);
+/* The skip with this start, or one that may be overwritten, or NULL. Creates *skips. */
+struct vxc_skip *vxc_skips_claim(struct vxc_skips **skips, const struct vxc_skip_start *start);
+void vxc_skips_reserve(const struct vxc_skips *skips, struct vxc_skip *skip, bool reserved);
 
 /* As vxc_page_scan(), but starts after the entries that are known to have expired. */
 struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,

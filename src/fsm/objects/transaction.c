@@ -188,9 +188,8 @@ static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transac
 
 /* ---- the survey before the first write ---- */
 
-/* What an operation will meet: found, the value that is there, or why it will be refused. */
-static void look_before(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_result *before)
+void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct vxc_result *before)
 {
     const bool is_whole = vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE);
     struct vxc_command query = *command;
@@ -275,7 +274,7 @@ static uint64_t growth_now(struct vxc_fsm *fsm, const struct vxc_command *comman
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);
-    look_before(fsm, command, &before);
+    vxc_operation_probe(fsm, command, &before);
     if (before.code != 0 ||
         vxc_op_does(command->op, before.found ? VXC_EFFECT_PUT_IF_ABSENT : VXC_EFFECTS_REPLACE)) {
         return 0;
@@ -322,7 +321,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
         command->op == VXC_OP_MAP_GET ||
         (!vxc_op_is_query(command->op) && (command->flags & VXC_COMMAND_WANT_OLD) != 0);
 
-    look_before(fsm, command, &before);
+    vxc_operation_probe(fsm, command, &before);
     if (before.code != 0) {
         *result = before; /* a collision of long keys or names */
         return false;

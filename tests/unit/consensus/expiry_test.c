@@ -1,6 +1,7 @@
 /* The budget for removing expired rows, on members whose LMDB commits do not finish. */
 #include "cluster.h"
 #include "consensus/replica_internal.h"
+#include "lib/slow_reads.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -175,6 +176,30 @@ static void a_new_primary_serves_before_the_removal(void **state)
     drain_and_destroy(&c);
 }
 
+static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **state)
+{
+    struct cluster c;
+    struct world *world = &c.worlds[start(&c, 1)];
+    uint64_t left = ROWS;
+
+    (void)state;
+    slow_down_reads(world->table);
+    for (int i = 0; left > ROWS - 1200; i++) {
+        const uint64_t reads = slow_reads(world->table);
+
+        assert_in_range(i, 0, TURNS_MAX);
+        cluster_turn(&c);
+        assert_in_range(slow_reads(world->table) - reads, 0, 3 * VXC_EXPIRY_ROWS_PER_ENTRY);
+        const uint64_t rest = ROWS - vxc_fsm_expiry_stats(world->fsm).removed_total;
+
+        assert_in_range(left - rest, 0, VXC_EXPIRY_ROWS_PER_ENTRY);
+        left = rest;
+    }
+    assert_true((vxc_replica_entry_flags(world->replica) & VXC_ENTRY_SLOWS_EXPIRY) != 0);
+    vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
+    drain_and_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +209,7 @@ int main(void)
         cmocka_unit_test(a_steady_load_in_bursts_needs_no_checkpoints),
         cmocka_unit_test(it_continues_while_a_commit_lacks_disk_space),
         cmocka_unit_test(a_new_primary_serves_before_the_removal),
+        cmocka_unit_test(uncached_rows_are_removed_in_short_turns_and_small_batches),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

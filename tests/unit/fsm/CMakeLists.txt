@@ -2,7 +2,7 @@
 add_library(fsm_recipients STATIC recipients.c)
 target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
 foreach(module catch_up command counter deadline describe ephemeral expired fsm limit map member multimap node_registry
-        operation registration restore set site state_sync transaction upgrade user watch)
+        operation prefetch registration restore set site state_sync transaction upgrade user watch)
     vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
 foreach(module lock session)

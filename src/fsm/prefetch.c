@@ -1,0 +1,229 @@
+#include "fsm/prefetch.h"
+
+#include "base/planted.h"
+#include "fsm/expiry.h"
+#include "fsm/memory.h"
+#include "fsm/objects/element.h"
+#include "fsm/prefetch_step.h"
+
+enum {
+    /* About this many uncached rows pass unnoticed. A prime, because workloads are periodic. */
+    SAMPLE_INTERVAL = 31,
+    /* After a stall, this many rows are all read. That bridges those of a busy cached tenant. */
+    COLD_ROWS = 16384,
+    /* A range of fewer rows usually has only a few pages. */
+    RANGE_ROWS_MIN = 256,
+    /* Bytes of a range. No response is larger, and more might not stay in the page cache. */
+    RANGE_SIZE_MAX = 2 * VXC_FRAME_SIZE_MAX,
+    DEADLINES_PER_PAGE = VXC_EXPIRY_SCAN_ROWS_PER_ENTRY / VXC_REAP_ROWS_PER_ENTRY, /* or more */
+};
+
+uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm)
+{
+    return vxc_table_stalled_us(fsm->table);
+}
+
+bool vxc_fsm_is_cold(const struct vxc_fsm *fsm)
+{
+    return fsm->sampling.rows < fsm->sampling.cold_until ||
+           fsm->sampling.stalled_us != vxc_fsm_stalled_us(fsm);
+}
+
+static bool samples_row(struct vxc_fsm *fsm)
+{
+    struct vxc_prefetch_sampling *s = &fsm->sampling;
+    const uint64_t stalled_us = vxc_fsm_stalled_us(fsm);
+
+    if (s->stalled_us != stalled_us) {
+        s->stalled_us = stalled_us;
+        s->cold_until = s->rows + COLD_ROWS;
+    }
+    return s->rows++ % SAMPLE_INTERVAL == 0 || s->rows <= s->cold_until;
+}
+
+/* ---- steps ---- */
+
+static bool is_enabled(const struct vxc_fsm *fsm)
+{
+    return vxc_table_has_meter(fsm->table) && !VXC_PLANTED(cold_rows_are_not_prefetched);
+}
+
+/* Whether the next item belongs to this step. The first new one always does. */
+static bool takes_item(struct vxc_prefetch_step *step)
+{
+    if (step->is_stopped || step->item++ < step->progress->done) {
+        return false;
+    }
+    const uint64_t stalled_us = vxc_fsm_stalled_us(step->fsm);
+
+    if (step->end_us == 0) {
+        step->end_us = stalled_us + VXC_STALL_US_PER_STEP;
+    }
+    step->is_stopped = stalled_us >= step->end_us;
+    return !step->is_stopped;
+}
+
+static bool finish(const struct vxc_prefetch_step *step)
+{
+    step->progress->done = step->is_stopped ? step->item - 1 : 0;
+    return !step->is_stopped;
+}
+
+/* ---- operations ---- */
+
+static void read_item(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    const uint8_t kind = vxc_op_info(command->op)->object;
+    struct vxc_result unused = {0};
+    struct vxc_object *object;
+
+    if (kind != VXC_OBJECT_LOCK && !vxc_op_is_on_data(command->op)) {
+        return;
+    }
+    /* A probe of a whole map would count its expired entries. */
+    if (vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE)) {
+        (void)vxc_object_find(fsm, kind, command->namespace_id, command->name, &object);
+    } else {
+        vxc_operation_probe(fsm, command, &unused);
+    }
+}
+
+static void read_range(struct vxc_prefetch_step *step, const struct vxc_command *command)
+{
+    struct vxc_fsm *fsm = step->fsm;
+    struct vxc_prefetch *p = step->progress;
+    VXC_UNINITIALIZED struct vxc_row_key prefix;
+    const uint64_t rows = vxc_multimap_range(fsm, command, &prefix);
+    struct vxc_slice key = {0}, body;
+
+    if (rows >= (vxc_fsm_is_cold(fsm) ? 1 : RANGE_ROWS_MIN)) {
+        struct vxc_table_scan *scan =
+            vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
+                                vxc_buffer_slice(&p->last), true);
+
+        while (!step->is_stopped && p->range_size < RANGE_SIZE_MAX &&
+               vxc_table_scan_next(scan, &key, &body)) {
+            p->range_size += (uint32_t)body.size;
+            step->is_stopped = vxc_fsm_stalled_us(fsm) >= step->end_us;
+        }
+        if (step->is_stopped) {
+            vxc_buffer_clear(&p->last);
+            vxc_must(vxc_buffer_append(&p->last, key.data, key.size));
+        }
+        vxc_table_scan_close(scan);
+    }
+    if (!step->is_stopped) {
+        vxc_buffer_free(&p->last);
+        p->range_size = 0;
+    }
+}
+
+static void read_list(struct vxc_prefetch_step *step, const struct vxc_command *command,
+                      struct vxc_slice list)
+{
+    const bool may_have_range = command->op == VXC_OP_STATE_SYNC;
+    struct vxc_slice rest, bytes;
+    struct vxc_command nested;
+    uint32_t count;
+
+    if (vxc_list_read_head(list, &count, &rest) != 0) {
+        return;
+    }
+    while (!step->is_stopped && count-- > 0 && vxc_list_next(&rest, &bytes) == 0) {
+        if (!takes_item(step) || !(may_have_range || samples_row(step->fsm)) ||
+            vxc_command_decode(bytes, &nested) != 0) {
+            continue;
+        }
+        nested.namespace_id = command->namespace_id;
+        if (nested.op == VXC_OP_MULTIMAP_REMOVE_KEY) {
+            read_range(step, &nested);
+        } else {
+            read_item(step->fsm, &nested);
+        }
+    }
+}
+
+/* ---- expiry ---- */
+
+void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_deadline *deadline,
+                           bool needs_row)
+{
+    struct vxc_fsm *fsm = step->fsm;
+    struct vxc_object_header map;
+    struct vxc_slice body;
+
+    if (!takes_item(step)) {
+        return;
+    }
+    fsm->ttls_examined += needs_row || step->item % DEADLINES_PER_PAGE == 0;
+    if (!needs_row || !samples_row(fsm)) {
+        return;
+    }
+    if (deadline->kind == VXC_DEADLINE_LOCK_WAIT) {
+        (void)vxc_table_get(fsm->table, VXC_DB_LOCKS, deadline->row, &body);
+    } else if (vxc_object_peek(fsm, VXC_WATCH_MAP, vxc_load_be64(deadline->row.data), &map) &&
+               map.generation == vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE)) {
+        (void)vxc_table_get(fsm->table, VXC_DB_MAPS, deadline->row, &body);
+    }
+}
+
+static void read_expired(struct vxc_prefetch_step *step, const struct vxc_command *command)
+{
+    const uint64_t begun_us = vxc_fsm_stalled_us(step->fsm);
+
+    vxc_deadlines_prefetch_command(step, command);
+    step->fsm->ttls_stalled_us += vxc_fsm_stalled_us(step->fsm) - begun_us;
+}
+
+bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
+{
+    struct vxc_prefetch_step step = {.fsm = fsm, .progress = &fsm->entry.prefetch};
+    const uint64_t begun_us = vxc_fsm_stalled_us(fsm);
+    struct vxc_entry_head head;
+    struct vxc_slice commands;
+
+    if (fsm->deadline_count == 0 || !is_enabled(fsm) ||
+        vxc_entry_read_head(entry, &head, &commands) != 0) {
+        return true;
+    }
+    vxc_deadlines_prefetch_entry(&step, &head);
+    vxc_horizon_prefetch(&step, &head);
+    fsm->ttls_stalled_us += vxc_fsm_stalled_us(fsm) - begun_us;
+    return finish(&step);
+}
+
+/* ---- commands ---- */
+
+bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct vxc_prefetch *progress)
+{
+    struct vxc_prefetch_step step = {.fsm = fsm, .progress = progress};
+
+    if (!is_enabled(fsm)) {
+        return true;
+    }
+    switch (command->op) {
+    case VXC_OP_TRANSACTION:
+    case VXC_OP_STATE_SYNC:
+        read_list(&step, command, command->key);
+        read_list(&step, command, command->value);
+        read_list(&step, command, command->expect);
+        break;
+    case VXC_OP_EXPIRE:
+        read_expired(&step, command);
+        break;
+    case VXC_OP_MULTIMAP_REMOVE_KEY:
+    case VXC_OP_MULTIMAP_GET:
+    case VXC_OP_MULTIMAP_SCAN:
+        if (takes_item(&step)) {
+            read_range(&step, command);
+        }
+        break;
+    default:
+        if (samples_row(fsm)) {
+            read_item(fsm, command);
+        }
+        break;
+    }
+    return finish(&step);
+}
