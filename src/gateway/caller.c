@@ -59,7 +59,8 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
     if (caller->throttled || caller->blocked || caller->leaving || vxc_delivery_is_full(caller) ||
         (caller->lease != NULL && caller->lease->expiring &&
          !VXC_PLANTED(lease_answered_while_expiring)) ||
-        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES || caller->share.waiting_size != 0) {
+        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES || caller->share.waiting_size != 0 ||
+        caller->cold.is_paused) {
         vxc_conn_pause(caller->conn);
     } else {
         vxc_conn_resume(caller->conn);
@@ -288,22 +289,40 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
-/* A state sync, whose list is not built yet, and an invalid request count as growth. */
-static enum vxc_write_class class_of(struct vxc_gateway *g, const struct vxc_message *m)
+/* False if the write must be put back. */
+static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
 {
-    struct vxc_command command;
-    const char *ignored;
+    struct vxc_gateway *g = caller->gateway;
 
-    return vxc_route(m, &g->scratch, &command, &ignored) == 0 ? vxc_write_class_of(&command)
-                                                              : VXC_WRITE_GROWTH;
+    if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
+        return true;
+    }
+    if (vxc_cold_turn_is_full(&g->cold)) {
+        g->rounds.yielded = true;
+        await(caller);
+        vxc_caller_block(caller);
+        return false;
+    }
+    command->namespace_id = kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id;
+    caller->cold.is_prefetched = vxc_cold_prefetch(caller, command, &caller->cold.write);
+    return caller->cold.is_prefetched;
 }
 
 bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *m, uint64_t size)
 {
     struct vxc_gateway *g = caller->gateway;
-    const enum vxc_write_class write_class = class_of(g, m);
+    struct vxc_command command;
+    const char *ignored;
+    const bool is_valid = vxc_route(m, &g->scratch, &command, &ignored) == 0;
+    /* A state sync, whose list is not built yet, and an invalid request count as growth. */
+    const enum vxc_write_class write_class =
+        is_valid ? vxc_write_class_of(&command) : VXC_WRITE_GROWTH;
     uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
 
+    if (is_valid && !prefetch_write(caller, m->kind, &command)) {
+        vxc_conn_put_back(caller->conn);
+        return false;
+    }
     if (vxc_user_change_holds(caller, NULL) ||
         (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
         await(caller);
@@ -313,6 +332,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : look_early(caller->head)) {
         if (vxc_fairness_admit(caller, size)) {
+            caller->cold.is_prefetched = false;
             return true;
         }
         vxc_conn_put_back(caller->conn);
@@ -685,6 +705,7 @@ void vxc_caller_close(struct vxc_caller *caller)
     vxc_backlog_forget(caller);
     vxc_renewal_untrack(caller);
     vxc_fairness_forget(caller);
+    vxc_cold_forget(caller);
     vxc_topology_unsubscribe(caller);
     caller->conn = NULL;
     caller->head = caller->tail = NULL;

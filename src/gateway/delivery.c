@@ -332,7 +332,9 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     vxc_user_changes_review(g);
     wait_ms = vxc_min_u64(vxc_denied_turn(g), vxc_fairness_turn(g));
     wait_ms = vxc_min_u64(wait_ms, vxc_reach_turn(g));
+    vxc_cold_turn(g);
     vxc_rounds_end_turn(g);
+    wait_ms = TAILQ_EMPTY(&g->cold.paused) ? wait_ms : 0;
     vxc_renewals_on_round(g);
     if (!vxc_gateway_has_state(g)) {
         return wait_ms;

@@ -31,6 +31,7 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
     }
     LIST_INIT(&g->rounds.callers);
     TAILQ_INIT(&g->fairness.paused);
+    TAILQ_INIT(&g->cold.paused);
     TAILQ_INIT(&g->access.denied);
     TAILQ_INIT(&g->access.changes);
     *out = g;

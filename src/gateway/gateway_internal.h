@@ -7,6 +7,7 @@
 #include "fsm/session_access.h"
 #include "fsm/user.h"
 #include "gateway/audit.h"
+#include "gateway/cold.h"
 #include "gateway/fairness.h"
 #include "gateway/gateway.h"
 #include "gateway/limit.h"
@@ -209,6 +210,7 @@ struct vxc_caller {
     uint64_t bytes;
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
     struct vxc_write_share share;
+    struct vxc_cold_share cold;
     struct vxc_slot slot;
     struct vxc_reach_evidence reach;
     struct vxc_outbound outbound;
@@ -326,6 +328,7 @@ struct vxc_gateway {
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
     struct vxc_fairness fairness;
+    struct vxc_cold cold;
 };
 
 /* For measuring: one look at the clock per turn is enough, and cheap enough for each request. */
@@ -630,6 +633,7 @@ int vxc_reply_transaction(const struct vxc_pending *request, const struct vxc_re
 
 /* ---- legacy.c: kinds 1–74 ---- */
 
+struct vxc_command vxc_legacy_command(const struct vxc_message *m);
 void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                         const struct vxc_message *message);
 void vxc_legacy_join(struct vxc_pending *request, struct vxc_slice node_id);

@@ -26,40 +26,107 @@ static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t 
     return !is_answered_anywhere(kind, flags);
 }
 
-/* Whether a backlog of expired entries may make such a read too long for one turn. */
-static bool meets_backlog(const struct vxc_gateway *g, uint16_t kind)
+/* ---- the cost of reads ---- */
+
+struct cost {
+    uint64_t work, stalled_us;
+};
+
+static struct cost cost_so_far(const struct vxc_gateway *g)
 {
-    return vxc_gateway_has_replica(g) &&
-           (kind == VXC_KIND_MAP_SCAN
-                ? vxc_fsm_scans_may_wait(g->options.fsm)
-                : vxc_fsm_query_awaits_count(g->options.fsm, vxc_message_op(kind)));
+    return vxc_gateway_has_state(g)
+               ? (struct cost){vxc_fsm_work(g->options.fsm), vxc_fsm_stalled_us(g->options.fsm)}
+               : (struct cost){0};
 }
 
-static bool scan_must_wait(struct vxc_caller *caller, struct vxc_slice payload)
+static void charge(struct vxc_caller *caller, struct cost before)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct vxc_command query;
-    struct vxc_message m;
+    const uint64_t work = vxc_gateway_has_state(g) ? vxc_fsm_work(g->options.fsm) - before.work : 0;
+
+    if (work > g->options.read_work / CHEAP_READS_PER_TURN) {
+        const uint64_t stalled_us = vxc_fsm_stalled_us(g->options.fsm) - before.stalled_us;
+
+        g->rounds.work += work - stalled_us * VXC_WORK_PER_STALLED_US;
+        vxc_cold_charge(caller, VXC_PLANTED(cold_reads_are_free) ? 0 : stalled_us);
+    }
+}
+
+/* ---- reads that may be too long for one turn ---- */
+
+static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
+                     struct vxc_command *query)
+{
     const char *ignored;
 
-    if (vxc_message_decode(VXC_KIND_MAP_SCAN, payload, &m) != 0 ||
-        vxc_route(&m, &g->scratch, &query, &ignored) != 0) {
+    if (m->kind < VXC_KIND_ERROR_REPLY) {
+        *query = vxc_legacy_command(m);
+        return true;
+    }
+    if (vxc_route(m, &caller->gateway->scratch, query, &ignored) != 0) {
         return false;
     }
-    (void)vxc_caller_namespace(caller); /* as in answer() */
-    query.namespace_id = caller->namespace_id;
-    const uint64_t before = vxc_fsm_work(g->options.fsm);
-    const bool waits = vxc_fsm_scan_must_wait(g->options.fsm, &query);
-
-    g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
-    return waits;
+    query->namespace_id = vxc_caller_namespace(caller);
+    return true;
 }
 
-static bool awaits_backlog(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+/* Whether it may have to pass any number of rows that it does not return. */
+static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
 {
-    return meets_backlog(caller->gateway, kind) &&
-           (kind != VXC_KIND_MAP_SCAN || scan_must_wait(caller, payload));
+    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE ||
+           (op == VXC_OP_MAP_SCAN ? vxc_fsm_scans_may_wait(g->options.fsm)
+                                  : vxc_fsm_query_awaits_count(g->options.fsm, op));
 }
+
+/* Does a part of its work in advance. True if the rest fits one turn. */
+static bool prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint16_t op = vxc_message_op(kind);
+    const bool is_unpaged =
+        kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
+    VXC_UNINITIALIZED struct vxc_command query;
+    VXC_UNINITIALIZED struct vxc_message m;
+
+    if (!vxc_gateway_has_replica(g) || !(is_unpaged || is_unbounded(g, op)) ||
+        vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
+        return true;
+    }
+    const struct cost before = cost_so_far(g);
+    bool is_ready = false; /* the replica counts the expired entries for the other operations */
+
+    if (is_unpaged) {
+        is_ready = vxc_fsm_prefetch(g->options.fsm, &query, &caller->cold.read);
+    } else if (op == VXC_OP_MAP_SCAN) {
+        is_ready = !vxc_fsm_scan_must_wait(g->options.fsm, &query);
+    } else if (op == VXC_OP_MULTIMAP_CONTAINS_VALUE) {
+        is_ready = !vxc_fsm_search_must_wait(g->options.fsm, &query);
+    }
+    charge(caller, before);
+    return is_ready;
+}
+
+/* A read behind a proposed write cannot yield if another write follows. So either it is made short,
+ * or that write waits for it. */
+static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint16_t op = vxc_message_op(m->kind);
+    const bool is_scan = vxc_op_does(op, VXC_EFFECT_SCAN);
+    VXC_UNINITIALIZED struct vxc_command query;
+    struct vxc_prefetch progress = {0};
+
+    if (is_unbounded(g, op) || vxc_cold_turn_is_full(&g->cold) ||
+        (is_scan && vxc_fsm_is_cold(g->options.fsm))) {
+        caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
+    } else if (is_scan) {
+        caller->scans++;
+    } else if (vxc_op_is_on_data(op) && query_of(caller, m, &query)) {
+        (void)vxc_cold_prefetch(caller, &query, &progress); /* one item takes one step */
+    }
+}
+
+/* ---- responses ---- */
 
 bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
@@ -73,8 +140,14 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
         return false;
     }
     /* A read with a write behind it cannot yield: it shows the state before that write. */
-    if ((g->rounds.work < g->options.read_work && !awaits_backlog(caller, kind, payload)) ||
-        caller->proposed > 0) {
+    if (caller->proposed > 0) {
+        return true;
+    }
+    if (caller->cold.is_paused) {
+        return false;
+    }
+    if (g->rounds.work < g->options.read_work && !vxc_cold_turn_is_full(&g->cold) &&
+        prepare(caller, kind, payload)) {
         return true;
     }
     g->rounds.yielded = true;
@@ -125,20 +198,12 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
     vxc_reply_result(caller, &asked, &result);
 }
 
-static uint64_t state_work(const struct vxc_gateway *g)
-{
-    return !vxc_gateway_has_state(g) ? 0 : vxc_fsm_work(g->options.fsm);
-}
-
 static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
-    struct vxc_gateway *g = caller->gateway;
-    const uint64_t before = state_work(g);
-    uint64_t work;
+    const struct cost before = cost_so_far(caller->gateway);
 
     answer(caller, request_id, m);
-    work = state_work(g) - before;
-    g->rounds.work += work > g->options.read_work / CHEAP_READS_PER_TURN ? work : 0;
+    charge(caller, before);
 }
 
 int vxc_read_refusal(const struct vxc_pending *r)
@@ -221,9 +286,8 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     r->flags = flags;
     r->round = round;
-    caller->scans += caller->proposed > 0 && vxc_op_does(vxc_message_op(m->kind), VXC_EFFECT_SCAN);
-    if (caller->proposed > 0 && meets_backlog(g, m->kind)) { /* the next write waits for it */
-        caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
+    if (caller->proposed > 0 && vxc_gateway_has_replica(g)) {
+        prepare_between_writes(caller, m);
     }
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
