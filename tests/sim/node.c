@@ -1,5 +1,6 @@
 #include "node.h"
 #include "fsm/format.h"
+#include "fsm/prefetch.h"
 
 #include "access/access.h"
 #include "base/check.h"
@@ -571,6 +572,16 @@ static uint32_t work_limit(const struct node *node, unsigned which)
     return limits[(node->world->seed / (1 + 2 * which) + node->id) % 3];
 }
 
+/* One read of the store in three stalls, for up to two steps of prefetching. */
+static uint64_t stall_us(struct vxc_stall_meter *meter, bool after)
+{
+    const struct node *node = meter->data;
+    const uint64_t mixed =
+        (node->world->seed + vxc_table_work(node->table)) * 0x9e3779b97f4a7c15u >> 32;
+
+    return after && mixed % 3 == 0 ? 1 + mixed % (2 * VXC_STALL_US_PER_STEP) : 0;
+}
+
 /* Some nodes keep so little of the log in memory that they read unapplied entries back from disk,
  * and drop entries that arrive faster than they are written. */
 static const struct vxc_budget *budget_of(const struct node *node)
@@ -646,6 +657,11 @@ static int start_replica(struct node *node, struct vxc_error *err)
     };
     int rv;
 
+    if ((node->world->seed / 7 + node->id) % 2 == 0) {
+        vxc_table_limit_cache(node->table, 1024);
+        vxc_table_set_meter(node->table,
+                            (struct vxc_stall_meter){.data = node, .lap_us = stall_us});
+    }
     if (node->world->access != NULL) {
         access_configure(node->world, &gateway_options);
     }
