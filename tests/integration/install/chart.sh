@@ -130,6 +130,35 @@ check "the Prometheus resources match the operator's schemas" \
     python3 "$here/chart_prometheus.py" prometheus.yaml "$here/../node/alerts_test.yml" shop/a-vertx-cluster
 check 'their alerts fire for this release and not for another' promtool test rules own_job.yml other_job.yml
 
+# ---- sizes ----
+
+# Prints the memory limit, the state quota and the size of the data volume.
+sizes() {
+    kubectl get statefulset sized-vertx-cluster -o json | jq -r '.spec | [(.template.spec.containers[0] |
+        .resources.limits.memory, (.args[] | select(startswith("--state-quota=")) | ltrimstr("--state-quota="))),
+        .volumeClaimTemplates[0].spec.resources.requests.storage] | join(" ")'
+}
+advised=$(awk -F ' *[|] *' '/^[|].*Helm chart/ { print $3, $4, $5 }' "$repository/docs/operators/tuning.md")
+quiet deploy sized
+equal 'the default memory, quota and volume are those of the sizing page' "$advised" "$(sizes)"
+eventually 'the members have claims' has_pods sized member 3
+quiet kubectl delete statefulset sized-vertx-cluster --cascade=orphan
+quiet deploy sized
+equal 'an upgrade keeps the quota' "$advised" "$(sizes)"
+quiet deploy sized --set config.state-quota=3G
+equal 'a configured quota replaces it' '1Gi 3G 20Gi' "$(sizes)"
+quiet kubectl annotate service sized-vertx-cluster vertx-cluster/default-quota- # as in release 0.3.0
+check 'an upgrade of a release without the default quota advises one' \
+    grep 'Set config.state-quota' <(deploy sized --reset-values 2>&1)
+equal 'and does not impose it' '1Gi 20Gi' "$(sizes)"
+quiet helm uninstall sized
+quiet deploy sized
+equal 'nor does a reinstallation on its volumes' '1Gi 20Gi' "$(sizes)"
+equal 'without an API server, the defaults have the quota' 1 "$(render a | grep -c -e --state-quota)"
+for setting in storage.size=100Gi resources.limits.memory=8Gi; do
+    equal "and $setting has none" 0 "$(render a --set $setting | grep -c -e --state-quota)"
+done
+
 # ---- as a dependency ----
 
 mkdir -p shop/charts

@@ -58,6 +58,26 @@ labels:
 data-{{ int .Values.storage.generation }}
 {{- end -}}
 
+{{/*
+The state quota that docs/operators/tuning.md gives for the default memory and volume, or nothing. An upgrade must not
+lower the quota, because the data may already exceed it. So there is none for other sizes, which is all that Argo CD
+can see, or for existing volumes, unless the Service records that they already have it.
+*/}}
+{{- define "vxc.defaultQuota" -}}
+{{- $name := include "vxc.name" . -}}
+{{- $applies := and (eq .Values.storage.size "20Gi") (eq (toString .Values.resources.limits.memory) "1Gi")
+    (not (hasKey (.Values.config | default dict) "state-quota")) -}}
+{{- $service := lookup "v1" "Service" .Release.Namespace $name -}}
+{{- if not (dig "metadata" "annotations" "vertx-cluster/default-quota" "" $service) -}}
+  {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items -}}
+    {{- $applies = and $applies (not (regexMatch (printf "^data-[0-9]+-%s-[0-9]+$" $name) .metadata.name)) -}}
+  {{- end -}}
+  {{- /* A standby site or a restore receives existing data too. */ -}}
+  {{- $applies = and $applies (not .Values.standby) (not (include "vxc.restoring" .)) -}}
+{{- end -}}
+{{ if $applies }}2G{{ end }}
+{{- end -}}
+
 {{/* Not empty while the release restores a snapshot. */}}
 {{- define "vxc.restoring" -}}
 {{ or .Values.restore.file .Values.restore.dataClaim }}

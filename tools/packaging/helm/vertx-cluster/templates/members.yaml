@@ -1,14 +1,17 @@
 {{- $name := include "vxc.name" . -}}
 {{- $backup := .Values.backup -}}
 {{- $backupVolume := printf "backups-%d" (int .Values.storage.generation) -}}
+{{- $quota := include "vxc.defaultQuota" . -}}
 apiVersion: v1
 kind: Service
 metadata:
   {{- include "vxc.metadata" (list . "") | nindent 2 }}
-  {{- if include "vxc.provisioning" . }}
-  # Argo CD does not compare hooks, so it would not notice a change that affects only the Secrets.
-  annotations: {vertx-cluster/secrets-job: {{ include "vxc.secretsJobName" . }}}
-  {{- end }}
+  annotations:
+    vertx-cluster/default-quota: {{ quote $quota }}
+    {{- if include "vxc.provisioning" . }}
+    # Argo CD does not compare hooks, so it would not notice a change that affects only the Secrets.
+    vertx-cluster/secrets-job: {{ include "vxc.secretsJobName" . }}
+    {{- end }}
 spec:
   clusterIP: None
   # Members must find each other before they can become ready.
@@ -91,6 +94,9 @@ spec:
         - --backup-keep={{ int $backup.keep }}
         - --backup-keep-daily={{ int $backup.keepDaily }}
         - --backup-keep-weekly={{ int $backup.keepWeekly }}
+        {{- end }}
+        {{- with $quota }}
+        - --state-quota={{ . }}
         {{- end }}
         {{- range $option, $value := .Values.config }}
         - --{{ $option }}={{ toJson $value | trimAll "\"" }}
