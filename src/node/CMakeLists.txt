@@ -15,7 +15,8 @@ vxc_layer(node
         diagnosis/diagnosis.c diagnosis/rules_cluster.c diagnosis/rules_node.c diagnosis/rules_sites.c
         diagnosis/status.c diagnosis/topology.c
 
-        health/bounds.c health/health.c health/look.c health/members.c health/sites.c
+        health/bounds.c health/health.c health/look.c health/members.c health/paging.c
+        health/sites.c
 
         lifecycle/address_wait.c lifecycle/candidate.c lifecycle/discover.c lifecycle/drive.c lifecycle/founding.c
         lifecycle/install.c lifecycle/installer.c lifecycle/invariant.c lifecycle/start.c lifecycle/state.c

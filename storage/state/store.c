@@ -507,6 +507,7 @@ int vxc_store_lock_holder(const struct vxc_store *store)
 
 void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition)
 {
+    condition->thread_id = atomic_load(&store->watch.tid);
     condition->reader = vxc_store_oldest_reader(store);
     (void)pthread_mutex_lock(&store->mutex);
     condition->no_space = store->stats.no_space;

@@ -220,6 +220,7 @@ void vxc_store_grow_reserve(struct vxc_store *store);
 struct vxc_store_condition {
     bool no_space;
     uint64_t lacks_total;
+    int thread_id; /* of the thread that commits; 0 = not started */
     /* the other process that reads the oldest state */
     struct vxc_store_reader {
         int pid;        /* as it knows itself; 0 = nobody reads */

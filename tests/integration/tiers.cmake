@@ -136,6 +136,7 @@ vxc_script(disk/disk_reserve SLOTS 3 SOAK DISK_RESERVE_MIB=400 UNSEEDED)
 vxc_script(node/huge_pages)
 vxc_script(node/memory)
 vxc_script(node/scale SOAK SCALE_ENTRIES=1000000 SCALE_LOCKS=100000 SCALE_WAITERS=5000)
+vxc_script(node/working_set)
 # Multiple sites.
 vxc_script(cluster/sites)
 vxc_script(cluster/sites_clients)

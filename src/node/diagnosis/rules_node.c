@@ -55,12 +55,26 @@ static bool writes_delayed(const struct vxc_subject *s, struct vxc_finding *f)
                s->status->write_delay_ms / 1000);
 }
 
+/* For a degraded member, paging is the likely cause, so it is reported immediately. */
+static bool memory_short(const struct vxc_subject *s, struct vxc_finding *f)
+{
+    const struct vxc_status *n = s->status;
+    const bool is_impaired = n->impaired_ms >= VXC_HEALTH_IMPAIRED_MS;
+
+    return n->paging_ms > 0 &&
+           (n->paging_ms >= VXC_HEALTH_PAGING_MS || is_impaired || writes_delayed(s, f) ||
+            apply_backlog(s, f)) &&
+           SET(f->cause, "the working set exceeds memory, so requests wait for disk reads%s%s",
+               is_impaired ? "; degraded: " : "", is_impaired ? n->impairment_cause : "");
+}
+
 /* The member's own report, unless a more specific rule has its cause. */
 static bool impaired(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
 
     return n->impaired_ms >= VXC_HEALTH_IMPAIRED_MS && !n->no_space && n->flush_slow_ms <= 0 &&
+           n->paging_ms <= 0 &&
            SET(f->cause, "degraded or overloaded for %" PRId64 " s: %s", n->impaired_ms / 1000,
                n->impairment_cause);
 }
@@ -295,8 +309,13 @@ const struct vxc_rule vxc_node_rules[] = {
      "writes are rejected", "find the members that lack disk space or memory", "vxc status"},
     {"writes_delayed", "writes", "writes", VXC_CRITICAL, VXC_PER_NODE, 0, writes_delayed,
      "writes are delayed", "compare the fsync latency and lag of the voters", "vxc top"},
+    {"memory_short", "memory", "memory", VXC_WARNING, VXC_PER_NODE, 0, memory_short,
+     "working set exceeds memory",
+     "raise its memory limit (not --memory), or use less data; find the largest namespaces with",
+     "vxc namespace list"},
     {"impaired", "members", "members", VXC_WARNING, VXC_PER_NODE, 0, impaired,
-     "degraded or overloaded", "check its disk, CPU and network, and the write load", "vxc top"},
+     "degraded or overloaded", "check its disk, memory, CPU and network, and the write load",
+     "vxc top"},
     {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_BOUND, VXC_RULE_ON_PRIMARY,
      bound_reached, "", "find out what uses them", "vxc session list"},
     {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_BOUND, 0, bound_near, "",

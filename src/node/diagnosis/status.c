@@ -196,6 +196,7 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
         .applied_index = number(json, "applied_index"),
         .checkpoint_index = number(json, "checkpoint_index"),
         .impaired_ms = number(json, "impaired_ms"),
+        .paging_ms = number(json, "paging_ms"),
         .write_delay_ms = number(json, "write_delay_ms"),
         .sessions = number(json, "sessions"),
     };

@@ -54,7 +54,7 @@ struct vxc_status {
     char write_rejection[VXC_STATUS_TEXT_SIZE];
     int64_t write_delay_ms;
     char impairment_cause[VXC_STATUS_TEXT_SIZE];
-    int64_t impaired_ms;
+    int64_t impaired_ms, paging_ms;
 
     bool no_space;
     char trouble[VXC_STATUS_TEXT_SIZE / 2];

@@ -19,6 +19,7 @@ enum {
     VXC_HEALTH_WRITE_BYTES = 1024,        /* of an ordinary write: a key and a small value */
     VXC_HEALTH_WRITE_DELAY_MS = 3000,     /* longer than a leader election or a commit takes */
     VXC_HEALTH_IMPAIRED_MS = 2000,        /* longer than a handover takes */
+    VXC_HEALTH_PAGING_MS = 30000,         /* longer than a change of the working set takes */
     VXC_HEALTH_STARTED_LAG_MS = 1000,     /* plus an election timeout; as in MemberStatus.java */
     VXC_HEALTH_CERTIFICATE_LOG_DAYS = 90, /* the server log gives the earliest notice */
     VXC_HEALTH_CERTIFICATE_DAYS = 30,     /* enough for an operator who is away */

@@ -142,6 +142,7 @@ void vxc_health_judge(struct vxc_health *h, const struct vxc_health_sight *sight
     vxc_health_judge_sites(h, sight, now_ms);
     vxc_health_judge_members(h, sight, now_ms);
     vxc_health_judge_bounds(h, sight, now_ms);
+    vxc_health_judge_paging(h, &sight->paging, now_ms);
     h->fullest_limit = sight->fullest_limit;
     h->looked = true;
 }

@@ -56,6 +56,12 @@ struct vxc_health_bound {
     uint64_t used, limit; /* limit 0 = nothing is known of it */
 };
 
+struct vxc_health_paging {
+    uint64_t reads_total;      /* disk reads that the event loop or a commit has waited for */
+    uint64_t stalled_us_total; /* how long the event loop has waited for them */
+    uint64_t resident_bytes;   /* of the files that the process maps; 0 = unknown */
+};
+
 /* What there is to see at one moment. */
 struct vxc_health_sight {
     const char *data;          /* the data directory */
@@ -72,6 +78,7 @@ struct vxc_health_sight {
     uint64_t pinned_bytes;   /* what the reader pins; asked for when it has stood still for long */
     int reader_process;      /* which process that is here; 0 = one of another container */
     const char *reader_name; /* its program; "" = not known */
+    struct vxc_health_paging paging;
     struct vxc_health_bound bounds[VXC_HEALTH_BOUNDS_MAX];
     struct vxc_health_bound fullest_limit; /* of a tenant */
     int64_t wall_ahead_ms; /* the clock on the wall, seen from the one that never goes back */
@@ -103,6 +110,8 @@ uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
 uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);
 /* The primary has delayed writes or committed none of its entries. */
 uint64_t vxc_health_write_delay_ms(const struct vxc_health *health, uint64_t now_ms);
+/* The working set has exceeded memory. */
+uint64_t vxc_health_paging_ms(const struct vxc_health *health, uint64_t now_ms);
 /* The tenant limit with the highest usage; known only on the primary. */
 const struct vxc_health_bound *vxc_health_fullest_limit(const struct vxc_health *health);
 bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);

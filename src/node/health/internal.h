@@ -44,6 +44,12 @@ struct vxc_health {
         uint64_t state;
         int process;
     } reader;
+    struct {
+        struct vxc_episode episode;
+        struct vxc_health_paging sample; /* taken at sampled_ms */
+        uint64_t sampled_ms;
+        uint64_t until_ms; /* when the episode is over, unless there are more reads */
+    } paging;
     struct vxc_episode write_delay;
     uint64_t commit_index; /* as last seen */
     uint32_t member_count;
@@ -66,6 +72,9 @@ void vxc_health_judge_sites(struct vxc_health *health, const struct vxc_health_s
                             uint64_t now_ms);
 /* True from site_behind until site_caught_up. `site` may be NULL. */
 bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site);
+/* paging.c */
+void vxc_health_judge_paging(struct vxc_health *health, const struct vxc_health_paging *now,
+                             uint64_t now_ms);
 /* bounds.c */
 void vxc_health_judge_bounds(struct vxc_health *health, const struct vxc_health_sight *sight,
                              uint64_t now_ms);

@@ -2,6 +2,7 @@
 #include "node/health/internal.h"
 
 #include "base/limits.h"
+#include "base/machine.h"
 #include "gateway/limit.h"
 #include "node/node_internal.h"
 #include "node/site.h"
@@ -41,6 +42,19 @@ static void look_at_log(const struct vxc_node *n, struct vxc_health_sight *s)
     s->lack = log.lack != 0 ? log.lack : VXC_ENOSPC;
 }
 
+/* Snapshots and verification run on other threads, so their reads do not count. */
+static struct vxc_health_paging sample_paging(const struct vxc_node *n, int storage_thread)
+{
+    struct vxc_table_stats table;
+
+    vxc_table_stats(n->table, &table);
+    return (struct vxc_health_paging){
+        .reads_total = table.stalls_total + vxc_machine_major_faults(storage_thread),
+        .stalled_us_total = table.stalled_us_total,
+        .resident_bytes = vxc_machine_memory_mapped(),
+    };
+}
+
 static void look_at_state(const struct vxc_node *n, const struct vxc_health *health,
                           uint64_t now_ms, struct vxc_health_sight *s)
 {
@@ -49,6 +63,9 @@ static void look_at_state(const struct vxc_node *n, const struct vxc_health *hea
     vxc_store_condition(n->store, &store);
     s->no_space = s->no_space || store.no_space;
     s->lacks_total += store.lacks_total;
+    if (n->table != NULL) {
+        s->paging = sample_paging(n, store.thread_id);
+    }
     s->reader_pid = store.reader.pid;
     s->reader_state = store.reader.txnid;
     if (vxc_health_wants_pinned(health, s->reader_pid, s->reader_state, now_ms)) {

@@ -26,6 +26,7 @@ const struct check vxc_checks[] = {
     {"states", "the state digests agree", false},
     {"clocks", "the clocks agree", false},
     {"readers", "no other process pins old state", false},
+    {"memory", "the working set fits in memory", false},
     {0},
 };
 

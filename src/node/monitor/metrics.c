@@ -82,6 +82,14 @@ static const struct metric metrics[] = {
     {"cache_hits_total", "counter", "Row lookups served from memory.", "table", "hits_total", 1},
     {"cache_misses_total", "counter", "Row lookups that read the state file.", "table",
      "misses_total", 1},
+    {"cache_stalls_total", "counter",
+     "Accesses to the state file that made the event loop wait for the disk.", "table",
+     "stalls_total", 1},
+    {"cache_stall_seconds_total", "counter",
+     "Time that the event loop waited for disk reads of the state file.", "table",
+     "stalled_us_total", 1e-6},
+    {"paging_seconds", "gauge", "How long the working set has exceeded memory.", NULL, "paging_ms",
+     1e-3},
 };
 
 /* Of a node that makes backups. */

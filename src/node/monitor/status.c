@@ -21,6 +21,7 @@
 struct replicated {
     struct vxc_replica_status replica;
     struct vxc_store_stats store;
+    struct vxc_table_stats table;
     struct vxc_intended intended;
     struct vxc_expiry_stats expiry;
     const struct vxc_failover *last_failover;
@@ -45,6 +46,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     }
     vxc_replica_status(n->replica, &r->replica);
     vxc_store_stats(n->store, &r->store);
+    vxc_table_stats(n->table, &r->table);
     r->intended = *vxc_replica_intended(n->replica);
     r->last_failover = vxc_fsm_last_failover(n->fsm);
     r->epoch = vxc_replica_epoch(n->replica);
@@ -379,6 +381,7 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     number(w, "flush_us_recent", log.flush_us_recent);
     number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
     number(w, "write_delay_ms", vxc_health_write_delay_ms(health, now_ms));
+    number(w, "paging_ms", vxc_health_paging_ms(health, now_ms));
     text(w, "trouble", trouble);
 }
 
@@ -492,7 +495,7 @@ static void put_state(struct writer *w, const struct vxc_node_stats *s)
 }
 
 static void put_storage(struct writer *w, const struct vxc_node_stats *s,
-                        const struct vxc_store_stats *store)
+                        const struct vxc_store_stats *store, const struct vxc_table_stats *table)
 {
     open_object(w, "log");
     text(w, "io", s->log_io);
@@ -520,6 +523,8 @@ static void put_storage(struct writer *w, const struct vxc_node_stats *s,
     number(w, "frozen_rows", s->frozen_rows);
     number(w, "hits_total", s->cache_hits_total);
     number(w, "misses_total", s->cache_misses_total);
+    number(w, "stalls_total", table->stalls_total);
+    number(w, "stalled_us_total", table->stalled_us_total);
     close_object(w);
 }
 
@@ -635,7 +640,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     number(&w, "state_format_held", vxc_node_held_format(n));
     put_state(&w, &stats);
     number(&w, "expiry_backlog", r.expiry.backlog_rows);
-    put_storage(&w, &stats, &r.store);
+    put_storage(&w, &stats, &r.store, &r.table);
     put_bounds(&w, n, &stats, &r);
     put_fullest_limit(&w, n);
     put_latencies(&w, n, &r);

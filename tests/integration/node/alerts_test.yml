@@ -162,6 +162,12 @@ tests:
       - {expr: 'count(ALERTS{alertname="VertxClusterTenantNearLimit",alertstate="firing"})', eval_time: 60m, exp_samples: []}
   - interval: 1m
     input_series:
+      - {series: 'vxc_paging_seconds{job="vertx-cluster",instance="a"}', values: '0+60x30 15+0x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemoryShort",alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemoryShort",alertstate="firing"})', eval_time: 60m, exp_samples: []}
+  - interval: 1m
+    input_series:
       - {series: 'vxc_state_pinned_bytes{job="vertx-cluster",instance="a"}', values: '2000000000+0x30 0+0x30'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VertxClusterStatePinned",alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 1}]}

@@ -193,6 +193,10 @@ CASES = [
     ("apply_backlog", Cluster().set([1], {"applied_index": 49999 - T["BEHIND_ENTRIES"]})),
     ("writes_rejected", Cluster().set([1], {"write_rejection": "no space: the disks of too many members are full"})),
     ("impaired", Cluster().set([2], {"impaired_ms": T["IMPAIRED_MS"], "impairment_cause": "it has a backlog"})),
+    ("memory_short", Cluster().set([1], {"paging_ms": T["PAGING_MS"]}), "exceeds memory"),
+    ("", Cluster().set([1], {"paging_ms": T["PAGING_MS"] - 1})),
+    ("memory_short", Cluster().set([2], {"paging_ms": 1, "impaired_ms": T["IMPAIRED_MS"]}), "degraded"),
+    ("writes_delayed memory_short", Cluster().set([1], {"paging_ms": 1, "write_delay_ms": T["WRITE_DELAY_MS"]})),
     ("writes_delayed", Cluster().set([1], {"write_delay_ms": T["WRITE_DELAY_MS"]})),
     ("bound_reached", bound(1, "quota", (1 << 20) - T["WRITE_BYTES"] + 1, 1 << 20)),
     ("bound_reached", bound(1, "sessions", 100, 100)),
@@ -234,6 +238,7 @@ ALERTS = {
     "BoundNearlyTaken": [f"> {T['BOUND_PERCENT'] / 100}"],
     "TenantNearLimit": [f"> {T['TENANT_PERCENT'] / 100}"],
     "Corruption": [f"< {T['CORRUPTION_S']}"],
+    "MemoryShort": [f">= {T['PAGING_MS'] // 1000}"],
     "StatePinned": [f"> {T['PINNED_BYTES']}"],
     "CertificateEnds": [f"< {T['CERTIFICATE_DAYS']} * 86400"],
     "CertificateNearEnd": [f"< {T['CERTIFICATE_CRITICAL_DAYS']} * 86400"],
@@ -297,6 +302,7 @@ def check_commands(vxc, expected, text):
     code, out, _ = vxc("doctor", "-o", "json", "--data", "/proc")  # where it cannot measure fsync, which takes time
     report = json.loads(out)
     expect("doctor", (code, levels(report["findings"], "weight")), (1 if report["findings"] else 0, expected))
+    assert "memory_short" not in expected or all(one["check"] != "memory" for one in report["well"]), report
 
     status = 6 if any(RULES[name]["split"] for name in expected) else 3 if "no_primary" in expected else 0
     code, out, _ = vxc("status", "-o", "json")

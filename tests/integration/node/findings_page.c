@@ -35,6 +35,7 @@ static json_t *describe_table(void)
     ADD(WRITE_BYTES);
     ADD(WRITE_DELAY_MS);
     ADD(IMPAIRED_MS);
+    ADD(PAGING_MS);
     ADD(CERTIFICATE_DAYS);
     ADD(CERTIFICATE_CRITICAL_DAYS);
     ADD(CORRUPTION_S);

@@ -418,6 +418,46 @@ static void members_of_a_lagging_site_are_not_reported_again(void **state)
     vxc_health_free(health);
 }
 
+struct paging_load {
+    uint64_t every_s, reads, read_us, growth_bytes; /* the last two are per read */
+};
+
+/* Returns the duration of the episode after that load. */
+static uint64_t paging_after(struct vxc_health *health, struct vxc_health_sight *sight,
+                             struct paging_load load, uint64_t seconds, uint64_t *now_ms)
+{
+    for (uint64_t s = 0; s < seconds; s += load.every_s) {
+        sight->paging.reads_total += load.reads;
+        sight->paging.stalled_us_total += load.reads * load.read_us;
+        sight->paging.resident_bytes += load.reads * load.growth_bytes;
+        see(health, sight, load.every_s * 1000, now_ms);
+    }
+    return vxc_health_paging_ms(health, *now_ms);
+}
+
+static void only_sustained_reads_that_displace_pages_count_as_paging(void **state)
+{
+    const struct paging_load gets = {1, 3000, 300, 0}, warm_up = {1, 3000, 300, 4096};
+    const struct paging_load commits = {6, 3000, 0, 0}, slow_disk = {1, 20, 10000, 0};
+    const struct paging_load rare = {1, 20, 300, 0}, small_bursts = {6, 200, 300, 0};
+    struct vxc_health_sight sight = {.data = "/d", .reader_name = ""};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    assert_int_equal(paging_after(health, &sight, gets, 60, &now_ms), 0); /* without /proc */
+    assert_int_equal(paging_after(health, &sight, warm_up, 600, &now_ms), 0);
+    assert_int_equal(paging_after(health, &sight, gets, 60, &now_ms), 60000);
+    assert_int_equal(paging_after(health, &sight, commits, 60, &now_ms), 120000);
+    assert_int_equal(paging_after(health, &sight, slow_disk, 60, &now_ms), 180000);
+    assert_int_equal(paging_after(health, &sight, warm_up, 10, &now_ms), 0);
+    assert_int_equal(paging_after(health, &sight, small_bursts, 60, &now_ms), 0);
+    assert_int_equal(paging_after(health, &sight, rare, 60, &now_ms), 0);
+    sight.paging.reads_total = sight.paging.stalled_us_total = 0; /* the state was replaced */
+    assert_int_equal(paging_after(health, &sight, rare, 2, &now_ms), 0);
+    vxc_health_free(health);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +475,7 @@ int main(void)
         cmocka_unit_test(a_lagging_site_is_reported_once_and_so_is_its_recovery),
         cmocka_unit_test(an_unknown_site_lag_is_reported_if_it_lasts),
         cmocka_unit_test(members_of_a_lagging_site_are_not_reported_again),
+        cmocka_unit_test(only_sustained_reads_that_displace_pages_count_as_paging),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -188,6 +188,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} detected corrupt data in the last 24 hours.'
           description: 'Check its disk and memory, even if it has repaired itself. See docs/operators/recovery.md, Corruption.'
+      - alert: VertxClusterMemoryShort
+        expr: vxc_paging_seconds >= 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The working set of {{ $labels.instance }} exceeds its memory, so requests wait for disk reads.
+          description: 'Raise the memory limit of all members. See docs/operators/recovery.md, Working set exceeds memory.'
       - alert: VertxClusterStatePinned
         expr: vxc_state_pinned_bytes > 16777216
         for: 15m

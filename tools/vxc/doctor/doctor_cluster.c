@@ -15,10 +15,23 @@ enum { DAY_S = 24 * 3600 };
 
 /* ---- the health rules ---- */
 
+/* A check can pass on this host and still have a finding in the cluster. */
+static void remove_passed(struct vxc_doctor *d, const char *check)
+{
+    for (size_t i = json_array_size(d->well); i-- > 0;) {
+        const json_t *passed = json_object_get(json_array_get(d->well, i), "check");
+
+        if (strcmp(json_string_value(passed), check) == 0) {
+            (void)json_array_remove(d->well, i); /* the index is valid */
+        }
+    }
+}
+
 static void add_finding(struct vxc_doctor *d, const struct vxc_finding *f)
 {
     const bool is_remote = (f->rule->flags & VXC_RULE_ON_HOST) == 0;
 
+    remove_passed(d, f->rule->doctor_check);
     if (f->address != NULL) {
         vxc_doctor_find(d, f->severity, f->rule->doctor_check, "member %s at %s: %s", f->members,
                         f->address, f->cause);

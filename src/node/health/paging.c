@@ -1,0 +1,45 @@
+/* Detects a working set that exceeds memory: requests keep reading pages of the state from the
+ * disk, and those pages displace others. While the page cache warms up, each read instead adds to
+ * the resident pages, so neither a cold start nor a raised limit counts, however long it takes.
+ *
+ * Each read extends the episode a little. Commits read in bursts, and so count by their mean. */
+#include "node/health/internal.h"
+
+#include "base/order.h"
+
+enum {
+    READ_MS = 10,         /* per read, so that 100 per second sustain an episode */
+    STALL_TIMES = 10,     /* on a slow disk, so does a tenth of the event loop's time */
+    AHEAD_MS_MAX = 10000, /* spans the pause between two commits */
+    GROWTH_BYTES = 2048,  /* per read while the cache warms up: half of the smallest page */
+};
+
+/* The counters restart when a snapshot replaces the state. */
+static uint64_t increase(uint64_t before, uint64_t after)
+{
+    return after - vxc_min_u64(before, after);
+}
+
+void vxc_health_judge_paging(struct vxc_health *h, const struct vxc_health_paging *now,
+                             uint64_t now_ms)
+{
+    const struct vxc_health_paging *before = &h->paging.sample;
+    const uint64_t reads = increase(before->reads_total, now->reads_total);
+    const uint64_t stalled_ms = increase(before->stalled_us_total, now->stalled_us_total) / 1000;
+    const uint64_t growth = increase(before->resident_bytes, now->resident_bytes);
+
+    if (h->looked && now->resident_bytes != 0 && growth < reads * GROWTH_BYTES) {
+        const uint64_t from_ms = vxc_max_u64(h->paging.until_ms, h->paging.sampled_ms);
+        const uint64_t added_ms = vxc_max_u64(reads * READ_MS, stalled_ms * STALL_TIMES);
+
+        h->paging.until_ms = vxc_min_u64(from_ms + added_ms, now_ms + AHEAD_MS_MAX);
+    }
+    (void)vxc_episode_follow(&h->paging.episode, h->paging.until_ms > now_ms, now_ms, 0, 0);
+    h->paging.sample = *now;
+    h->paging.sampled_ms = now_ms;
+}
+
+uint64_t vxc_health_paging_ms(const struct vxc_health *h, uint64_t now_ms)
+{
+    return h->paging.episode.seen ? vxc_episode_ms(&h->paging.episode, now_ms) : 0;
+}
