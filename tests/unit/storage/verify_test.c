@@ -1,10 +1,10 @@
 /* Verification of a state folder: damage of every kind is reported, or does no harm; nothing that a
  * file holds ends the process. */
-#include "state_model.h"
+#include "lmdb_fixture.h"
 
-#include <fcntl.h>
+#include <signal.h>
 
-#include "lib/environment.h"
+#include "base/machine.h"
 
 enum { FAULTS = TEST_SWEEP(480), PAGE = 4096, SECTOR = 512 };
 
@@ -12,6 +12,19 @@ struct image {
     uint8_t *data;
     size_t size;
 };
+
+static uint64_t memory = UINT64_MAX;
+static int child_signal;
+
+__typeof__(vxc_machine_memory) __wrap_vxc_machine_memory;
+
+uint64_t __wrap_vxc_machine_memory(void)
+{
+    if (child_signal != 0) {
+        (void)raise(child_signal);
+    }
+    return memory;
+}
 
 static void file_of(const struct driver *d, char *out, size_t capacity)
 {
@@ -174,6 +187,7 @@ static void damage_is_reported_or_harmless_and_never_ends_the_process(void **sta
         size_t size;
         int rv;
 
+        memory = i % 3 == 0 ? 8 * i : UINT64_MAX; /* little memory takes many sweeps */
         memcpy(copy, image.data, image.size);
         size = damage(&d, fault, copy, image.size, what, sizeof what);
         write_image(&d, copy, size);
@@ -310,6 +324,87 @@ static void a_row_too_many_is_seen_by_the_digest(void **state)
     driver_deinit(&d);
 }
 
+static void wrong_object_digests_do_not_cancel_out(void **state)
+{
+    struct vxc_error err;
+    struct driver d;
+    MDB_env *env;
+    MDB_txn *txn;
+    MDB_dbi dbi;
+
+    (void)state;
+    make_state(&d, 3);
+    env = open_lmdb(d.path, 0);
+    txn = begin_lmdb(env, 0);
+    assert_lmdb(mdb_dbi_open(txn, vxc_database_name(VXC_DB_MAPS), 0, &dbi));
+    for (uint64_t i = 0; i < 2; i++) {
+        uint8_t key[8], value[VXC_ROW_CHECKSUM_SIZE + VXC_ROW_HEADER_SIZE_MIN] = {0};
+        uint8_t *body = value + VXC_ROW_CHECKSUM_SIZE;
+
+        vxc_store_be64(key, 1000 + i);
+        vxc_store_u64(body + VXC_ROW_DIGEST_OFFSET, 2 * i - 1);
+        vxc_store_u64(value, vxc_row_checksum(VXC_DB_MAPS, vxc_slice(key, sizeof key),
+                                              vxc_slice(body, VXC_ROW_HEADER_SIZE_MIN)));
+        assert_lmdb(
+            mdb_put(txn, dbi, &(MDB_val){sizeof key, key}, &(MDB_val){sizeof value, value}, 0));
+    }
+    assert_lmdb(mdb_txn_commit(txn));
+    mdb_env_close(env);
+    assert_int_equal(verify(&d, &err), VXC_ECORRUPT);
+    assert_non_null(strstr(err.text, "digest mismatch for object 1000 in maps"));
+    driver_deinit(&d);
+}
+
+/* No checksum covers a separator, and lookups would miss the rows beside it. */
+static void a_separator_that_is_off_by_one_is_detected(void **state)
+{
+    enum { FLAGS_AT = 10, BRANCH = 1, SECOND_NODE_AT = 18, KEY_AT = 8 };
+    struct vxc_error err;
+    struct driver d;
+
+    (void)state;
+    for (int change = -1; change <= 1; change += 2) {
+        struct image image;
+        size_t page_size;
+
+        driver_init(&d, 3, true);
+        page_size = vxc_store_page_size(d.store);
+        for (uint64_t row = 0; row < 20; row++) {
+            commit_value(d.store, row, page_size / 5);
+        }
+        driver_close(&d);
+        image = read_image(&d);
+        for (uint8_t *page = image.data; page < image.data + image.size; page += page_size) {
+            if ((page[FLAGS_AT] & BRANCH) != 0) {
+                uint8_t *key = page + vxc_load_u16(page + SECOND_NODE_AT) + KEY_AT;
+
+                vxc_store_be64(key, vxc_load_be64(key) + (uint64_t)change);
+            }
+        }
+        write_image(&d, image.data, image.size);
+        assert_int_equal(verify(&d, &err), VXC_ECORRUPT);
+        assert_non_null(strstr(err.text, "separator"));
+        free(image.data);
+        driver_deinit(&d);
+    }
+}
+
+static void a_killed_verification_is_not_corruption(void **state)
+{
+    struct vxc_error err;
+    struct driver d;
+    int rv;
+
+    (void)state;
+    make_state(&d, 3);
+    child_signal = SIGKILL;
+    rv = verify(&d, &err);
+    child_signal = 0;
+    assert_int_equal(rv, VXC_EIO);
+    assert_non_null(strstr(err.text, "memory limit"));
+    driver_deinit(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +412,9 @@ int main(void)
         cmocka_unit_test(no_folder_and_an_empty_folder_are_no_state),
         cmocka_unit_test(a_missing_empty_or_foreign_file_is_damage_and_is_not_opened),
         cmocka_unit_test(a_row_too_many_is_seen_by_the_digest),
+        cmocka_unit_test(wrong_object_digests_do_not_cancel_out),
+        cmocka_unit_test(a_separator_that_is_off_by_one_is_detected),
+        cmocka_unit_test(a_killed_verification_is_not_corruption),
         cmocka_unit_test(damage_is_reported_or_harmless_and_never_ends_the_process),
     };
 

@@ -1,0 +1,253 @@
+/* What each access to an uncached state reads, in bytes and in page faults. The memory limit is only
+ * simulated; tests/integration/disk/page_cache.sh has a real one. */
+#include "lmdb_fixture.h"
+
+#include "base/machine.h"
+#include "storage/disk/prefetch.h"
+#include "storage/state/store_copy.h"
+
+#include <sys/resource.h>
+
+enum { ROWS = 16384, SMALL = 900, LARGE = 3000, SCATTERING_COMMITS = 64 };
+
+static struct {
+    char *directory;
+    char path[PATH_SIZE], file[PATH_SIZE];
+    struct vxc_store *store;
+    uint64_t memory, pages, page_size;
+    uint64_t prefetches;
+    struct rusage before;
+} f;
+
+__typeof__(vxc_machine_memory) __wrap_vxc_machine_memory;
+__typeof__(vxc_prefetch) __real_vxc_prefetch, __wrap_vxc_prefetch;
+
+uint64_t __wrap_vxc_machine_memory(void)
+{
+    return f.memory;
+}
+
+void __wrap_vxc_prefetch(const void *address, size_t size)
+{
+    f.prefetches++;
+    __real_vxc_prefetch(address, size);
+}
+
+static void open_store(void)
+{
+    f.store = open_state(f.path, (struct vxc_store_options){.synchronous = true});
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    f.directory = make_folder();
+    f.memory = 4 * VXC_MIB;
+    join_path(f.path, f.directory, "state");
+    join_path(f.file, f.path, "data.mdb");
+    open_store();
+    f.page_size = vxc_store_page_size(f.store);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    vxc_store_close(f.store);
+    remove_folder_of_test(f.directory);
+    return 0;
+}
+
+/* ---- one map, whose id and generation are 0 ---- */
+
+static uint8_t keys[ROWS][VXC_ROW_ELEMENT_KEY_MIN + 8];
+static const uint8_t zeros[LARGE];
+static struct vxc_store_change changes[ROWS + 1];
+
+static void commit_map(size_t elements, bool deleted)
+{
+    const struct vxc_store_meta meta = {.applied_index =
+                                            vxc_store_meta(f.store)->applied_index + 1};
+
+    changes[elements] =
+        (struct vxc_store_change){.db = VXC_DB_MAPS,
+                                  .key = vxc_slice(zeros, VXC_ROW_OBJECT_ID_SIZE),
+                                  .value = vxc_slice(zeros, VXC_ROW_HEADER_SIZE_MIN),
+                                  .deleted = deleted};
+    commit_array(f.store, changes, elements + 1, &meta);
+    assert_true(vxc_store_collect(f.store));
+}
+
+/* One commit writes the pages in key order. Every eighth value is in an overflow page. */
+static void fill(size_t commits)
+{
+    uint64_t random = 1;
+
+    for (size_t row = 0; row < ROWS;) {
+        for (size_t i = 0; i < ROWS / commits; i++, row++) {
+            vxc_store_be64(keys[row] + VXC_ROW_ELEMENT_KEY_MIN, random_below(&random, SIZE_MAX));
+            changes[i] =
+                (struct vxc_store_change){.db = VXC_DB_MAPS,
+                                          .key = vxc_slice(keys[row], sizeof keys[row]),
+                                          .value = vxc_slice(zeros, row % 8 == 7 ? LARGE : SMALL)};
+        }
+        commit_map(ROWS / commits, false);
+    }
+}
+
+/* ---- measuring ---- */
+
+static void evict(void)
+{
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+
+    vxc_store_close(f.store);
+    assert_int_equal(fsync(fd), 0);
+    assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+    f.pages = (uint64_t)lseek(fd, 0, SEEK_END) / f.page_size;
+    assert_int_equal(close(fd), 0);
+    open_store();
+    f.prefetches = 0;
+    assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
+}
+
+static void expect_at_most(uint64_t pages_max, uint64_t requests_max)
+{
+    struct rusage now;
+
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    assert_in_range((uint64_t)(now.ru_inblock - f.before.ru_inblock) * 512 / f.page_size, 1,
+                    pages_max);
+    assert_in_range((uint64_t)(now.ru_majflt - f.before.ru_majflt) + f.prefetches, 1, requests_max);
+}
+
+static void expect_large_requests(void)
+{
+    expect_at_most(f.pages * 3 / 2, f.pages / 8);
+}
+
+/* With a new cursor every few rows, as on the event loop. */
+static void scan(size_t rows)
+{
+    struct vxc_slice key = {0}, body;
+
+    for (size_t done = 0; done < rows; done += 32) {
+        struct vxc_store_cursor *cursor;
+
+        assert_int_equal(
+            vxc_store_cursor_open(f.store, VXC_DB_MAPS, vxc_slice(NULL, 0), key, &cursor, NULL), 0);
+        for (size_t i = 0; i <= 32; i++) {
+            assert_int_equal(vxc_store_cursor_next(cursor, &key, &body, NULL), 0);
+        }
+        vxc_store_cursor_close(cursor);
+    }
+}
+
+static void expect_fast_verification(void)
+{
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+    struct vxc_verify_report report;
+    struct vxc_error err = {0};
+
+    evict();
+    assert_int_equal(vxc_verify_file(fd, f.file, &report, &err), 0);
+    expect_large_requests();
+    assert_int_equal(close(fd), 0);
+}
+
+static void expect_fast_passes(void)
+{
+    static uint8_t chunk[64 * 1024];
+    struct vxc_store_copy copy;
+    size_t got;
+
+    expect_fast_verification();
+    evict();
+    scan(ROWS);
+    expect_large_requests();
+
+    evict();
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
+    do {
+        assert_int_equal(vxc_store_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
+    } while (got == sizeof chunk);
+    vxc_store_copy_end(&copy);
+    expect_at_most(f.pages * 3 / 2, f.pages / 3); /* LMDB starts before the walk */
+
+    evict();
+    commit_map(0, true);
+    expect_large_requests();
+}
+
+/* ---- cases ---- */
+
+static void a_get_reads_its_own_pages(void **state)
+{
+    enum { GETS = 256 };
+    struct vxc_slice body;
+
+    (void)state;
+    fill(1);
+    evict();
+    for (size_t i = 0; i < GETS; i++) {
+        assert_int_equal(
+            vxc_store_get(f.store, VXC_DB_MAPS, vxc_slice(keys[i], sizeof keys[i]), &body, NULL),
+            0);
+    }
+    expect_at_most(2 * GETS, 2 * GETS);
+}
+
+static void a_large_value_is_prefetched_for_a_get_but_not_for_a_put(void **state)
+{
+    struct vxc_slice body;
+
+    (void)state;
+    commit_value(f.store, 0, 16 * VXC_MIB);
+    evict();
+    assert_int_equal(vxc_store_get(f.store, VXC_DB_COUNTERS, vxc_slice(zeros, 8), &body, NULL), 0);
+    expect_at_most(f.pages * 3 / 2, 64);
+    evict();
+    commit_value(f.store, 0, 1);
+    expect_at_most(64, 64);
+}
+
+static void sequential_pages_are_read_in_large_requests(void **state)
+{
+    (void)state;
+    f.memory = 16 * VXC_MIB;
+    fill(1);
+    expect_fast_passes();
+}
+
+static void scattered_pages_that_fit_in_memory_are_read_in_large_requests(void **state)
+{
+    (void)state;
+    f.memory = 256 * VXC_MIB;
+    fill(SCATTERING_COMMITS);
+    expect_fast_passes();
+}
+
+static void scattered_pages_beyond_memory_cause_few_useless_reads(void **state)
+{
+    (void)state;
+    fill(SCATTERING_COMMITS);
+    evict();
+    scan(ROWS / 8);
+    expect_at_most(f.pages / 4, f.pages / 4);
+    expect_fast_verification();
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(a_get_reads_its_own_pages),
+        CASE(a_large_value_is_prefetched_for_a_get_but_not_for_a_put),
+        CASE(sequential_pages_are_read_in_large_requests),
+        CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
+        CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
