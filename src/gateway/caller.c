@@ -249,7 +249,7 @@ static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
 static void await(struct vxc_caller *caller)
 {
     if (!caller->awaits_round) {
-        LIST_INSERT_HEAD(&caller->gateway->rounds.callers, caller, of_waiting);
+        TAILQ_INSERT_TAIL(&caller->gateway->rounds.callers, caller, of_waiting);
         caller->awaits_round = true;
     }
 }
@@ -292,13 +292,11 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
 /* False if the write must be put back. */
 static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
 {
-    struct vxc_gateway *g = caller->gateway;
-
     if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
         return true;
     }
-    if (vxc_cold_turn_is_full(&g->cold)) {
-        g->rounds.yielded = true;
+    if (vxc_cold_turn_is_full(&caller->gateway->cold)) {
+        vxc_cold_yield(caller);
         await(caller);
         vxc_caller_block(caller);
         return false;
@@ -346,7 +344,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
 static void stop_awaiting(struct vxc_caller *caller)
 {
     if (caller->awaits_round) {
-        LIST_REMOVE(caller, of_waiting);
+        TAILQ_REMOVE(&caller->gateway->rounds.callers, caller, of_waiting);
         caller->awaits_round = false;
     }
 }

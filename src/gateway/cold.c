@@ -3,17 +3,40 @@
 #include "base/order.h"
 #include "gateway/gateway_internal.h"
 
+enum { RECENT_STALLS = 256 }; /* several bursts of a disk with 500 IOPS */
+
+static void enqueue(struct vxc_caller *caller)
+{
+    if (!caller->cold.is_paused && caller->conn != NULL) {
+        caller->cold.is_paused = true;
+        TAILQ_INSERT_TAIL(&caller->gateway->cold.paused, caller, cold.of_paused);
+        vxc_caller_update_pause(caller);
+    }
+}
+
+void vxc_cold_yield(struct vxc_caller *caller)
+{
+    if (caller->cold.stalled_us != 0) {
+        enqueue(caller);
+    } else {
+        caller->gateway->rounds.yielded = true;
+    }
+}
+
 void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us)
 {
     struct vxc_cold *cold = &caller->gateway->cold;
 
+    if (stalled_us == 0) {
+        return;
+    }
+    /* A disk with an IOPS limit completes many reads at once, and then delays one for all. */
+    cold->recent_us += stalled_us - cold->recent_us / RECENT_STALLS;
+    stalled_us = vxc_max_u64(stalled_us, cold->recent_us / RECENT_STALLS);
     cold->stalled_us += vxc_min_u64(stalled_us, VXC_STALL_US_PER_STEP);
     caller->cold.stalled_us += stalled_us;
-    if (caller->cold.stalled_us >= VXC_STALL_US_PER_STEP && !caller->cold.is_paused &&
-        caller->conn != NULL) {
-        caller->cold.is_paused = true;
-        TAILQ_INSERT_TAIL(&cold->paused, caller, cold.of_paused);
-        vxc_caller_update_pause(caller);
+    if (caller->cold.stalled_us >= VXC_STALL_US_PER_STEP) {
+        enqueue(caller);
     }
 }
 
@@ -28,7 +51,7 @@ bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *comm
     return is_complete;
 }
 
-static void unpause(struct vxc_caller *caller)
+static void dequeue(struct vxc_caller *caller)
 {
     if (caller->cold.is_paused) {
         TAILQ_REMOVE(&caller->gateway->cold.paused, caller, cold.of_paused);
@@ -39,7 +62,7 @@ static void unpause(struct vxc_caller *caller)
 
 void vxc_cold_forget(struct vxc_caller *caller)
 {
-    unpause(caller);
+    dequeue(caller);
     vxc_buffer_free(&caller->cold.read.last);
     vxc_buffer_free(&caller->cold.write.last);
 }
@@ -50,7 +73,7 @@ void vxc_cold_turn(struct vxc_gateway *g)
 
     g->cold.stalled_us = 0;
     if (first != NULL) {
-        unpause(first);
+        dequeue(first);
         vxc_caller_resume(first);
         vxc_caller_update_pause(first);
     }

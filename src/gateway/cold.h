@@ -28,6 +28,7 @@ struct vxc_cold {
     TAILQ_HEAD(, vxc_caller) paused;
     /* In this turn. A request counts one step at most, so that one slow read excludes nobody. */
     uint64_t stalled_us;
+    uint64_t recent_us; /* a moving sum of the stalls of recent requests */
 };
 
 /* Whether all requests that could stall must wait for the next turn. */
@@ -36,6 +37,8 @@ static inline bool vxc_cold_turn_is_full(const struct vxc_cold *cold)
     return cold->stalled_us >= VXC_READ_WORK_PER_TURN / VXC_WORK_PER_STALLED_US;
 }
 
+/* The connection has a request that must wait for that. If it has stalled at all, it is paused. */
+void vxc_cold_yield(struct vxc_caller *caller);
 /* A request of this connection has stalled the loop. */
 void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us);
 /* A step of vxc_fsm_prefetch(), charged to the connection. If it returns false, that is paused. */

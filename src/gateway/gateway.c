@@ -29,7 +29,7 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
     if (options->budget == NULL) {
         g->options.budget = &vxc_budget_usual;
     }
-    LIST_INIT(&g->rounds.callers);
+    TAILQ_INIT(&g->rounds.callers);
     TAILQ_INIT(&g->fairness.paused);
     TAILQ_INIT(&g->cold.paused);
     TAILQ_INIT(&g->access.denied);

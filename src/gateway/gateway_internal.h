@@ -202,7 +202,7 @@ struct vxc_caller {
     struct vxc_lease *lease;                    /* of its session; NULL without one */
     uint64_t last_session; /* that it opened or resumed, for results that come after a detach */
     struct vxc_caller *next_of_lease;
-    LIST_ENTRY(vxc_caller) of_waiting; /* valid while awaits_round */
+    TAILQ_ENTRY(vxc_caller) of_waiting; /* valid while awaits_round */
     struct vxc_pending *head, *tail;
     uint32_t requests;
     uint32_t proposed; /* of them: in the log's hands */
@@ -262,7 +262,7 @@ struct vxc_gateway {
 
     /* Rounds of reads, by our count: a replica's own begin anew with each, so `base` is added. */
     struct {
-        LIST_HEAD(, vxc_caller) callers; /* whose front is a read that waits for its round */
+        TAILQ_HEAD(, vxc_caller) callers; /* whose front is a read that waits for its round */
         uint64_t base;
         uint64_t asked;     /* the highest that a read waits for */
         uint64_t confirmed; /* up to here they may be answered … */

@@ -143,11 +143,11 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     if (caller->proposed > 0) {
         return true;
     }
-    if (caller->cold.is_paused) {
+    if (caller->cold.is_paused || vxc_cold_turn_is_full(&g->cold)) {
+        vxc_cold_yield(caller);
         return false;
     }
-    if (g->rounds.work < g->options.read_work && !vxc_cold_turn_is_full(&g->cold) &&
-        prepare(caller, kind, payload)) {
+    if (g->rounds.work < g->options.read_work && prepare(caller, kind, payload)) {
         return true;
     }
     g->rounds.yielded = true;
@@ -318,14 +318,23 @@ int vxc_rounds_ask(struct vxc_gateway *g, uint64_t *round)
     return rv;
 }
 
-/* Those whose front waited go on. */
+/* Resumes the waiting connections in order. Those that must wait again keep that order, except that
+ * the one that has used up the turn's work goes last. */
 static void run_waiting(struct vxc_gateway *g)
 {
-    struct vxc_caller *next;
+    struct vxc_caller *c, *heavy = NULL;
+    size_t count = 0;
 
-    for (struct vxc_caller *c = LIST_FIRST(&g->rounds.callers); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_waiting); /* who must wait again is put before the first */
+    for (c = TAILQ_FIRST(&g->rounds.callers); c != NULL; c = TAILQ_NEXT(c, of_waiting)) {
+        count++;
+    }
+    while (count-- > 0 && (c = TAILQ_FIRST(&g->rounds.callers)) != NULL) {
+        heavy = g->rounds.work < g->options.read_work ? c : heavy;
         vxc_caller_resume(c);
+    }
+    if (heavy != NULL && heavy->awaits_round && !VXC_PLANTED(heavy_reader_stays_first)) {
+        TAILQ_REMOVE(&g->rounds.callers, heavy, of_waiting);
+        TAILQ_INSERT_TAIL(&g->rounds.callers, heavy, of_waiting);
     }
 }
 

@@ -112,6 +112,27 @@ static void large_reads_are_spread_over_turns(void **state)
     client_close(&c);
 }
 
+static void a_light_reader_is_not_starved_between_heavy_ones(void **state)
+{
+    struct world *w = *state;
+    struct client c[3];
+    uint32_t id = 1;
+
+    (void)open_node(w, &c[0]);
+    client_open(w, &c[1]);
+    client_open(w, &c[2]);
+    w->replica.round = 1;
+    for (unsigned i = 0; i < 3; i++) {
+        queue_lookups(&c[i], i == 1 ? 1 : READS);
+        flush(&c[i]);
+    }
+    world_confirm(w, 1);
+    expect_lookups(&c[1], &id, 1, ROWS);
+    for (unsigned i = 0; i < 3; i++) {
+        client_close(&c[i]);
+    }
+}
+
 static void a_write_waits_behind_large_reads(void **state)
 {
     struct world *w = *state;
@@ -306,6 +327,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(large_reads_are_spread_over_turns),
+        test(a_light_reader_is_not_starved_between_heavy_ones),
         test(a_write_waits_behind_large_reads),
         test(scans_between_two_writes_are_limited),
         test(a_size_between_writes_waits_for_the_count_of_expired_rows),
