@@ -217,13 +217,20 @@ uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms)
     return vxc_min_u64(wait_ms, e->refill_ms != 0 ? e->refill_ms - now_ms : RETRY_MS);
 }
 
-uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
+uint8_t vxc_replica_entry_flags(struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
 
     if (vxc_fsm_format(fsm) < VXC_FORMAT_EXPIRY || replica->expiry.term != replica->term) {
         return 0;
     }
+    /* The stalls of all entries in flight would add up. */
+    if (replica->expiry.stalled_us >= VXC_STALL_US_PER_STEP &&
+        replica->applied_index < replica->expiry.expiring_index &&
+        !VXC_PLANTED(expiry_stalls_every_entry)) {
+        return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
+    }
+    replica->expiry.expiring_index = vxc_engine_last_index(replica->engine) + 1;
     const bool defers =
         replica->expiry.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm);
 

@@ -280,6 +280,7 @@ struct vxc_replica_expiry {
     uint64_t period_rows; /* likewise, since period_ms */
     uint64_t period_ms;
     uint64_t window_batches;
+    uint64_t expiring_index;            /* of the last entry that does not hold expiry */
     uint64_t examined_rows, stalled_us; /* for expiry; halved with each period */
     struct vxc_expiry_stats seen;       /* at the last update of the budget */
     uint64_t seen_commands;             /* likewise */
@@ -562,7 +563,7 @@ int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal 
 /* Counts expired rows; a primary also proposes their removal. Returns ms until the next call. */
 uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms);
 /* The flags of an entry that this node creates now. */
-uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
+uint8_t vxc_replica_entry_flags(struct vxc_replica *replica);
 
 /* ---- replica_time.c ---- */
 

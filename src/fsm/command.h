@@ -110,7 +110,8 @@ enum { VXC_ENTRY_HEAD_SIZE = 1 + 1 + 8 + 4, VXC_ENTRY_FORMAT = 1 };
 enum {
     VXC_ENTRY_DEFERS_EXPIRY = 1, /* the entry does not start by removing expired map entries */
     VXC_ENTRY_SLOWS_EXPIRY = 2,  /* it examines fewer deadlines, and sends fewer expiry events */
-    VXC_ENTRY_FLAGS = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY,
+    VXC_ENTRY_HOLDS_EXPIRY = 4,  /* it examines none */
+    VXC_ENTRY_FLAGS = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY,
 };
 
 struct vxc_entry_head {

@@ -118,6 +118,9 @@ static struct vxc_table_scan *scan_from_horizon(struct vxc_fsm *fsm)
 
 static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
 {
+    if ((entry_flags & VXC_ENTRY_HOLDS_EXPIRY) != 0) {
+        return 0;
+    }
     return (entry_flags & VXC_ENTRY_SLOWS_EXPIRY) != 0 ? limit / VXC_EXPIRY_SLOW_DIVISOR : limit;
 }
 

@@ -195,7 +195,9 @@ static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **st
         assert_in_range(left - rest, 0, VXC_EXPIRY_ROWS_PER_ENTRY);
         left = rest;
     }
-    assert_true((vxc_replica_entry_flags(world->replica) & VXC_ENTRY_SLOWS_EXPIRY) != 0);
+    /* Only one entry in flight may read rows for expiry events. */
+    assert_int_not_equal(vxc_replica_entry_flags(world->replica), VXC_ENTRY_DEFERS_EXPIRY);
+    assert_true((vxc_replica_entry_flags(world->replica) & VXC_ENTRY_HOLDS_EXPIRY) != 0);
     vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
     drain_and_destroy(&c);
 }

@@ -189,7 +189,10 @@ static void expiry_events_are_prefetched_and_can_be_slowed(void **state)
     (void)watch(h, open_session(h, "s"), VXC_WATCH_MAP, "m", NULL);
     h->f.flags = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY;
     fixture_pass_time(&h->f, TTL_MS);
+    h->f.flags = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
+    fixture_pass_time(&h->f, 0);
     assert_int_equal(h->event_count, 25);
+    assert_int_equal(size_of(h, VXC_OP_MAP_SIZE), ROWS - 25);
     uint64_t reads = slow_reads(h->f.table);
 
     h->f.flags = VXC_ENTRY_DEFERS_EXPIRY;
