@@ -128,6 +128,7 @@ foreach(tool cmake maven)
 endforeach()
 # Large states and transfers.
 vxc_script(cluster/catchup)
+vxc_script(cluster/cold_cluster SERIAL)
 vxc_script(cluster/memory_limit SOAK MEMORY_STATE_TIMES=10 UNSEEDED)
 vxc_script(cluster/sites_retention SOAK VXC_RETENTION_MIB=2560 UNSEEDED)
 vxc_script(disk/address_space)
