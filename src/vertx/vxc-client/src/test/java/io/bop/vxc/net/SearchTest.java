@@ -151,29 +151,27 @@ class SearchTest {
     @Test
     void afterAFailedPathCheckTheFullTimeoutAppliesForAWhile() {
         openSession(false);
-        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave(first));
         expectServedBy(first, Limits.PATH_CHECK_PAUSE_MS - 4000);
-        assertTrue(timeToLeave() >= Limits.SILENCE_MS);
+        assertTrue(timeToLeave(first) >= Limits.SILENCE_MS);
         expectServedBy(first, 2000);
-        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave(first));
     }
 
     @Test
     void theNextUnreachablePrimaryIsAlsoLeftEarly() {
         openSession(false);
-        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave());
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave(first));
         elect(second);
         expectServedBy(second, 1000);
-        second.blackholed = true;
-        awaitPing();
-        assertEquals(2 * Limits.PATH_CHECK_MS, world.until(() -> !client.core.isReady(), 3000));
+        assertEquals(2 * Limits.PATH_CHECK_MS, timeToLeave(second));
     }
 
-    private long timeToLeave() {
-        first.blackholed = true;
+    private long timeToLeave(Node node) {
+        node.blackholed = true;
         awaitPing();
         long tookMs = world.until(() -> !client.core.isReady(), 3000);
-        first.blackholed = false;
+        node.blackholed = false;
         return tookMs;
     }
 
@@ -181,7 +179,7 @@ class SearchTest {
     void anOutageOfTheWholeNetworkGetsTheFullTimeout() {
         openSession(false);
         nodes.forEach(node -> node.blackholed = true);
-        assertEquals(Limits.SILENCE_MS, timeToLeave());
+        assertEquals(Limits.SILENCE_MS, timeToLeave(first));
     }
 
     @Test
