@@ -16,7 +16,7 @@ replicas: 3
 # The cluster_id of `vxc status`. Set it once the cluster has formed.
 clusterId: ""
 # Further vxcd options, such as {election-timeout: 1s, log-format: json}. A new cluster with the default memory limit
-# and storage.size gets a state-quota of 2G. If you change either, set it too: see Sizes in docs/operators/tuning.md.
+# and storage.size gets a state-quota of 5G. If you change either, set it too: see Sizes in docs/operators/tuning.md.
 config: {}
 
 # For a cluster that spans several sites, with one release in each.

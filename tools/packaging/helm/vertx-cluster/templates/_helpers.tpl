@@ -75,7 +75,7 @@ can see, or for existing volumes, unless the Service records that they already h
   {{- /* A standby site or a restore receives existing data too. */ -}}
   {{- $applies = and $applies (not .Values.standby) (not (include "vxc.restoring" .)) -}}
 {{- end -}}
-{{ if $applies }}2G{{ end }}
+{{ if $applies }}5G{{ end }}
 {{- end -}}
 
 {{/* Not empty while the release restores a snapshot. */}}
