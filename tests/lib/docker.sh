@@ -69,7 +69,10 @@ docker_run() {
     local name published options=()
     while [ "$1" != "vertx-cluster:$image_version" ]; do
         case $1 in
-        -d) shift && continue ;;
+        lmdb-utils) image_run_tool "$2" "${options[@]}" -- "${@:3}"; return ;;
+        -d | --rm) shift && continue ;;
+        --log-driver) ;;
+        --user) options+=("$1" "$2") ;;
         --name) name=$2 ;;
         -p) published=$2 ;;
         -v) options+=(--volume "$2") ;;

@@ -7,6 +7,7 @@
 #   image_build [OUT_DIR]            builds the image from $image_programs; default: $work/image
 #   image_unpack [ARCH]              selects the image (amd64 or arm64; default: this machine's) for new containers
 #   image_run [OPTION…] -- [ARG…]    runs a container in the foreground and returns its exit status
+#   image_run_tool PROGRAM [OPTION…] -- [ARG…]   the same for an image with only this program of the host
 #   image_start NAME [OPTION…] -- [ARG…]   starts one in the background, with its output in $work/NAME.log
 #   image_exec NAME COMMAND…         runs a command in a started container, with that container's environment
 #   image_pid NAME                   prints the process id that its process 1 has outside
@@ -145,6 +146,13 @@ image_run() {
     "${image_command[@]}" || status=$?
     rm -rf "$container"
     return "$status"
+}
+
+image_run_tool() {
+    local image_root=$work/tool-$1 program
+    program=$(command -v "$1") && mkdir -p "$image_root" &&
+        ldd "$program" | grep -o '/[^ ]*' | xargs cp --parents -t "$image_root" "$program" &&
+        image_run --entrypoint "$program" "${@:2}"
 }
 
 image_start() {

@@ -191,6 +191,11 @@ eventually 'the members are admitted' has_pods vertx-cluster member 3
 eventually 'the users Job is admitted' has_pods vertx-cluster users 1
 equal "a pod's DNS name is the one that it advertises" vertx-cluster-2.vertx-cluster \
     "$(kubectl get pod vertx-cluster-2 -o 'jsonpath={.spec.hostname}.{.spec.subdomain}')"
+echo '{"volumeMounts": [{"name": "data-1", "mountPath": "/data"}]}' >mount.json
+check "the manual's container for mdb_dump is admitted" \
+    kubectl debug vertx-cluster-0 -c lmdb --image registry.example/lmdb-utils --profile restricted --custom mount.json -- sleep infinity
+equal 'with the data volume' data-1 \
+    "$(kubectl get pod vertx-cluster-0 -o 'jsonpath={.spec.ephemeralContainers[0].volumeMounts[0].name}')"
 has_violation() {
     kubectl get events --field-selector involvedObject.name=root-vertx-cluster | grep 'violates PodSecurity "restricted'
 }

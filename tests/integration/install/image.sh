@@ -131,6 +131,9 @@ equal 'the host reads the value' hello "$(vxc -e 127.0.0.1:7400 map get greeting
 equal 'and learns an address that it can reach' 127.0.0.1:7400 "$(vxc -e 127.0.0.1:7400 member list | cut -f2)"
 manual 'docker exec vertx-cluster vxc snapshot save - >backup.snap'
 check 'the snapshot is valid' vxc snapshot verify backup.snap
+manual 'docker exec vertx-cluster vxc status --checkpoint'
+manual 'docker run --rm --log-driver none --user 7400:7400 -v vertx-cluster:/data lmdb-utils mdb_dump -p -a /data/state >state.txt'
+check 'mdb_dump reads the value as process 1 of a second container' grep hello state.txt
 
 # The shell exits, so process 1 inherits its child.
 nsenter --target "$pid" --pid sh -c 'sleep 600 &'

@@ -159,6 +159,11 @@ check 'the Job creates the users' run_job users
 check 'with the grants as written' grep -F 'read:a \"b\" #c\\/d' <(admin user list -o json)
 check 'the application writes' application -n shop map put m k v
 check 'but not in another namespace' grep 'lacks write permission' <(application -n stock map put m k v 2>&1)
+mdb_dump_has_the_namespace() {
+    image_run_tool mdb_dump --volume "$volumes/data-1-$name-0:/data" -- -p -a /data/state >state.txt &&
+        grep -q shop state.txt
+}
+eventually "mdb_dump reads a member's volume from a second container" mdb_dump_has_the_namespace
 equal 'Prometheus can read the metrics' 200 \
     "$(scrape --cert "$(monitor_file .cert.secret)" --key "$(monitor_file .keySecret)")"
 equal 'but not without its certificate' 401 "$(scrape)"
