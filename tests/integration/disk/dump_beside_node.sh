@@ -165,6 +165,17 @@ touch data/install
 check 'an unfinished snapshot installation is refused' fails 5 'installing a snapshot' vxc dump --data data
 rm data/install
 
+rm data/lock
+strace -o save.trace -P "$work/data/state/data.mdb" -e inject=close:signal=STOP \
+    "$VXC_BIN/vxc" snapshot save refused.snap --data data 2>err &
+saver=$!
+wait_until "$hang_seconds" grep -qs 'stopped by SIGSTOP' save.trace || give_up 'snapshot save copies the state'
+node_start data
+kill -CONT "$(pgrep -P "$saver")"
+wait "$saver"
+equal 'snapshot save notices a node that starts in a directory without a lock' '5 1' "$? $(grep -c 'a node started' err)"
+node_stop
+
 vxc -q snapshot save - --compression none --data volume >pipe &
 saver=$!
 exec 8<pipe
@@ -190,6 +201,9 @@ snapshot export a.snap
 snapshot diff a.snap b.snap
 map export m --snapshot a.snap
 COMMANDS
+
+vxc -q snapshot restore b.snap --data restored >/dev/null && rm -r restored/state
+check 'a permanent gap between the state and the log is corruption' fails 6 'entries are missing' vxc dump --data restored
 
 node_start data
 grep -abo only-in-this-row data/state/data.mdb | while IFS=: read -r offset _; do
