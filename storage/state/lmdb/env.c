@@ -8,7 +8,8 @@
  * it locks the byte of that number in the lock file, and at its end it frees all slots with that
  * number. Two containers with one data directory have processes of the same id, most likely 1.
  * LMDB's tools fail then, so a writer uses an id that no process can have. Only the bundled LMDB
- * allows that. Readers keep their real id, by which an operator finds them.
+ * allows that; otherwise a writer only avoids 1. Readers keep their real id, by which an operator
+ * finds them.
  *
  * If a real id is taken, the environment is created, and closed, on behalf of a process that lives
  * for just that long and shares all memory and descriptors with this one.
@@ -101,7 +102,9 @@ static int create_env(unsigned flags, int taken, struct creation *c)
         c->rc = mdb_env_create(&c->env);
         vxc_lmdb_setpid(0);
     } else if (taken == 0) {
-        (void)create(c);
+        if ((flags & MDB_RDONLY) != 0 || getpid() != 1 || run_as_another(create, c) < 0) {
+            (void)create(c);
+        }
     } else if (run_as_another(create, c) < 0) {
         return errno;
     }
