@@ -12,7 +12,8 @@ from limited_clusters import WITHIN_S, LimitedEtcd, LimitedVxcd
 from programs import BenchError, proc_field, quiesce, spawn, until
 from tenants import TIMEOUT_S, Load, Tenant
 
-MEMORY, IOPS, LOW_IOPS = 256 << 20, 3000, 500  # of each member
+MEMORY, IOPS, LOW_IOPS = 160 << 20, 3000, 500  # of each member; the duration grows with the memory
+READY_S = 180  # for a start or a recovery; beyond it, the result is a timeout
 VALUE_SIZE, FILE_BYTES_PER_KEY = 900, 1600
 FILL_MEMORY_TIMES = 4  # the size of the state file, so that it is written in many commits, but without disk reads
 FLUSH_PUTS = 25_000  # etcd keeps up to 15,000 log entries in memory, which must not be the large ones of the fill
@@ -47,12 +48,12 @@ class Trial:
             if process.poll() is not None:
                 raise Outage("exit status %d" % process.returncode)
 
-    def _wait(self, condition: Callable[[], Any]) -> Any:
-        deadline = time.monotonic() + WITHIN_S
+    def _wait(self, condition: Callable[[], Any], seconds: int = READY_S) -> Any:
+        deadline = time.monotonic() + seconds
         while not (value := condition()):
             self.check_members()
             if time.monotonic() > deadline:
-                raise Outage("over %d s" % WITHIN_S)
+                raise Outage("over %d s" % seconds)
             time.sleep(0.5)
         return value
 
@@ -84,6 +85,9 @@ class Trial:
         self._limit_reads(0)
         for process in self.cluster.processes():
             process.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(60)
+            process.kill()
             process.wait()
         os.sync()
         for container in self.containers:
@@ -109,7 +113,7 @@ class Trial:
         path = os.path.join(self.ctx.work, "snapshot")
         begun, before = time.monotonic(), self._read_bytes()
         saving = spawn(self.cluster.snapshot_command(path), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self._wait(lambda: saving.poll() is not None)
+        self._wait(lambda: saving.poll() is not None, WITHIN_S)
         result = {"seconds": time.monotonic() - begun, "ratio": (self._read_bytes() - before) / self._file_bytes()}
         if saving.returncode != 0:
             raise Outage("failed")
@@ -160,7 +164,7 @@ class Trial:
             time.sleep(WINDOW_S + 2 * window)  # etcd adds no member in its first 5 s
             begun = time.monotonic()
             with self._most_dirty_bytes() as dirty:
-                self._wait(self.cluster.join())
+                self._wait(self.cluster.join(), WITHIN_S)
             seconds = time.monotonic() - begun
             time.sleep(window)
             record = clients.record()
