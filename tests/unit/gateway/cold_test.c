@@ -72,7 +72,7 @@ static void run_short_turns(struct world *w, uint64_t *reads)
 
 static void run_beside_a_cached_client(struct world *w, uint16_t kind)
 {
-    struct client cold[CLIENTS], cached;
+    static struct client cold[CLIENTS], cached; /* the teardown closes them after a failure */
     unsigned replies[CLIENTS] = {0}, total = 0;
     uint64_t reads = 0;
 

@@ -115,7 +115,7 @@ static void large_reads_are_spread_over_turns(void **state)
 static void a_light_reader_is_not_starved_between_heavy_ones(void **state)
 {
     struct world *w = *state;
-    struct client c[3];
+    static struct client c[3]; /* the teardown closes them after a failure */
     uint32_t id = 1;
 
     (void)open_node(w, &c[0]);
