@@ -225,7 +225,7 @@ uint8_t vxc_replica_entry_flags(struct vxc_replica *replica)
         return 0;
     }
     /* The stalls of all entries in flight would add up. */
-    if (replica->expiry.stalled_us >= VXC_STALL_US_PER_STEP &&
+    if (replica->expiry.stalled_us >= VXC_STALL_US_PER_STEP && vxc_fsm_expiry_is_behind(fsm) &&
         replica->applied_index < replica->expiry.expiring_index &&
         !VXC_PLANTED(expiry_stalls_every_entry)) {
         return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;

@@ -43,6 +43,8 @@ struct vxc_expiry_stats {
 struct vxc_expiry_stats vxc_fsm_expiry_stats(const struct vxc_fsm *fsm);
 /* Whether expired rows may remain, counted or not. */
 bool vxc_fsm_has_expired(const struct vxc_fsm *fsm);
+/* Whether entries that are due wait for their events or for the disk. */
+bool vxc_fsm_expiry_is_behind(const struct vxc_fsm *fsm);
 
 /* Counts for a part of one turn. True if it should be called again. */
 bool vxc_fsm_count_expired(struct vxc_fsm *fsm);

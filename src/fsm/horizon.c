@@ -102,6 +102,11 @@ void vxc_horizon_create(struct vxc_fsm *fsm)
     pass(fsm, vxc_deadlines_scan(fsm, 0), 0, 0);
 }
 
+bool vxc_fsm_expiry_is_behind(const struct vxc_fsm *fsm)
+{
+    return fsm->horizon.size != 0 || (!fsm->entry.paused && fsm->entry.prefetch.done > 0);
+}
+
 static bool must_advance(const struct vxc_fsm *fsm, uint64_t stamp_ms)
 {
     return fsm->horizon.size != 0 ||

@@ -184,7 +184,7 @@ bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
 
     if (fsm->deadline_count == 0 || !is_enabled(fsm) ||
         vxc_entry_read_head(entry, &head, &commands) != 0) {
-        return true;
+        return finish(&step);
     }
     vxc_deadlines_prefetch_entry(&step, &head);
     vxc_horizon_prefetch(&step, &head);

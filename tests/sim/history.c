@@ -363,6 +363,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
 static void decode_commands(struct history *h, struct vxc_slice entry, uint64_t written_ms)
 {
     struct vxc_entry_head head;
+    struct vxc_fsm_stats stats;
     struct vxc_slice rest, bytes;
 
     vxc_check(vxc_entry_read_head(entry, &head, &rest) == 0);
@@ -373,8 +374,11 @@ static void decode_commands(struct history *h, struct vxc_slice entry, uint64_t 
         vxc_check(vxc_command_decode(bytes, &h->commands[i]) == 0);
     }
     cluster_time_check_stamp(h->world, h->applied, head.stamp_ms, written_ms, &h->stamp_lag_ms);
-    model_begin_entry(h->model, h->applied, head.stamp_ms);
-    versions_begin_entry(h->versions, h->applied, head.stamp_ms);
+    vxc_fsm_stats(h->fsm, &stats);
+    const bool holds_expiry = (head.flags & VXC_ENTRY_HOLDS_EXPIRY) != 0 && stats.watches > 0;
+
+    model_begin_entry(h->model, h->applied, head.stamp_ms, holds_expiry);
+    versions_begin_entry(h->versions, h->applied, head.stamp_ms, holds_expiry);
 }
 
 static void check_epoch_start(struct history *h)

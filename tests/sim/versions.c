@@ -84,13 +84,13 @@ static void add(struct timeline *h, struct version version)
     h->versions[h->count++] = version;
 }
 
-void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms)
+void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms, bool holds_expiry)
 {
     v->stamp_ms = stamp_ms;
     for (unsigned i = 0; i < v->count; i++) {
         struct timeline *h = &v->timelines[i];
 
-        if (h->due_ms != 0 && h->due_ms <= stamp_ms) {
+        if (h->due_ms != 0 && h->due_ms <= stamp_ms && !holds_expiry) {
             h->due_ms = 0;
             h->awaits_expiry_event = true;
             v->expiries++;

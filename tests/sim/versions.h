@@ -7,7 +7,8 @@
 
 struct versions *versions_create(void);
 /* Takes away what is due by `stamp_ms`. */
-void versions_begin_entry(struct versions *versions, uint64_t index, uint64_t stamp_ms);
+void versions_begin_entry(struct versions *versions, uint64_t index, uint64_t stamp_ms,
+                          bool holds_expiry);
 /* Values that have expired so far. */
 uint64_t versions_expiries(const struct versions *versions);
 struct vxc_event;

@@ -195,9 +195,25 @@ static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **st
         assert_in_range(left - rest, 0, VXC_EXPIRY_ROWS_PER_ENTRY);
         left = rest;
     }
-    /* Only one entry in flight may read rows for expiry events. */
-    assert_int_not_equal(vxc_replica_entry_flags(world->replica), VXC_ENTRY_DEFERS_EXPIRY);
-    assert_true((vxc_replica_entry_flags(world->replica) & VXC_ENTRY_HOLDS_EXPIRY) != 0);
+    assert_int_equal(vxc_replica_entry_flags(world->replica),
+                     VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY);
+    vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
+    drain_and_destroy(&c);
+}
+
+static void only_one_entry_in_flight_reads_expired_rows(void **state)
+{
+    struct cluster c;
+    struct world *world = &c.worlds[start(&c, 1)];
+    struct vxc_slice unused;
+
+    (void)state;
+    slow_down_reads(world->table);
+    (void)vxc_table_get(world->table, VXC_DB_CLUSTER, vxc_slice_of_string("absent"), &unused);
+    turns(&c, 10);
+    assert_true(vxc_fsm_expiry_is_behind(world->fsm));
+    assert_int_equal(vxc_replica_entry_flags(world->replica),
+                     VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY);
     vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
     drain_and_destroy(&c);
 }
@@ -212,6 +228,7 @@ int main(void)
         cmocka_unit_test(it_continues_while_a_commit_lacks_disk_space),
         cmocka_unit_test(a_new_primary_serves_before_the_removal),
         cmocka_unit_test(uncached_rows_are_removed_in_short_turns_and_small_batches),
+        cmocka_unit_test(only_one_entry_in_flight_reads_expired_rows),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

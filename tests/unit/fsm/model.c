@@ -826,12 +826,12 @@ void model_skip_epochs(struct model *m, uint64_t count)
     m->next_token += count << 40;
 }
 
-void model_begin_entry(struct model *m, uint64_t index, uint64_t stamp_ms)
+void model_begin_entry(struct model *m, uint64_t index, uint64_t stamp_ms, bool holds_expiry)
 {
     m->index = index;
     m->stamp_ms = stamp_ms;
     for (unsigned i = m->item_count; i-- > 0;) {
-        if (m->items[i].due_ms != 0 && m->items[i].due_ms <= stamp_ms) {
+        if (m->items[i].due_ms != 0 && m->items[i].due_ms <= stamp_ms && !holds_expiry) {
             drop_item(m, &m->items[i]);
         }
     }

@@ -22,7 +22,7 @@ void model_free(struct model *model);
 /* Before the entry of a failover: each epoch adds 2^40 to the fencing tokens. */
 void model_skip_epochs(struct model *model, uint64_t count);
 /* Moves time and takes away what is due. */
-void model_begin_entry(struct model *model, uint64_t index, uint64_t stamp_ms);
+void model_begin_entry(struct model *model, uint64_t index, uint64_t stamp_ms, bool holds_expiry);
 /* `real` is what the state machine answered. */
 void model_apply(struct model *model, const struct vxc_command *command,
                  const struct vxc_result *real, struct model_result *out);

@@ -623,7 +623,7 @@ static void check_entry(struct world *w, struct vxc_slice entry)
     struct vxc_entry_head head;
 
     assert_int_equal(vxc_entry_read_head(entry, &head, &rest), 0);
-    model_begin_entry(w->model, w->index, w->stamp_ms);
+    model_begin_entry(w->model, w->index, w->stamp_ms, false);
     for (uint32_t i = 0; i < head.count; i++) {
         struct model_result expected = {0};
         struct vxc_command c;
