@@ -6,7 +6,8 @@
 #include <stdbool.h>
 
 enum {
-    /* Fast entries for this long show a recovery. A primary needs longer to find itself impaired. */
+    /* Fast entries for this long show a recovery. A primary needs longer to find itself
+     * impaired. */
     RECOVERY_MS = 1000,
     OUTAGE_MS_MIN = 250, /* a lower peak is ordinary variation, and delays no handover */
 };

@@ -86,7 +86,8 @@ static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log
            entry->term == vxc_log_term(replica->options.log, entry->index - 1);
 }
 
-/* Applies the next entry, which may pause. Adds its size to *bytes. False if it cannot begin yet. */
+/* Applies the next entry, which may pause. Adds its size to *bytes. False if it cannot begin
+ * yet. */
 static bool apply_next(struct vxc_replica *replica, size_t *bytes)
 {
     struct vxc_error err = {0};

@@ -22,8 +22,8 @@ enum {
     /* Deadlines that a log entry examines for watched entries, which takes a few milliseconds. Part
      * of state format 6. */
     VXC_EXPIRY_SCAN_ROWS_PER_ENTRY = 16000,
-    /* With VXC_ENTRY_SLOWS_EXPIRY, those and the events are divided by this. Reading the entries for
-     * 25 events takes 50 ms at 500 IOPS. Part of state format 6. */
+    /* With VXC_ENTRY_SLOWS_EXPIRY, those and the events are divided by this. Reading the entries
+     * for 25 events takes 50 ms at 500 IOPS. Part of state format 6. */
     VXC_EXPIRY_SLOW_DIVISOR = 40,
     /* Bytes of memory beyond which the backlog is counted only on demand. That is 500,000 distinct
      * deadlines or 30,000 maps. */

@@ -513,8 +513,8 @@ static int goes_on(struct scan *s, size_t i, bool *yes)
     return rv;
 }
 
-/* A running node may have filled the hole, and written the evidence, after the hole was read. It was
- * the end of the log at that time. */
+/* A running node may have filled the hole, and written the evidence, after the hole was read. It
+ * was the end of the log at that time. */
 static bool was_filled(struct scan *s, size_t i, struct log_segment *segment)
 {
     bool bad = true;

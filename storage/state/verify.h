@@ -23,7 +23,8 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
 int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
                           struct vxc_error *err);
 
-/* The same for a file that this process has just written, and without a child. `path` is for messages. */
+/* The same for a file that this process has just written, and without a child. `path` is for
+ * messages. */
 int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
                     struct vxc_error *err);
 

@@ -17,8 +17,8 @@ struct pending_wait {
     bool has_node;
 };
 
-/* Releases up to 0.2.0 use only flock(), and the portable node only a record lock. No node runs on a
- * file system without locks. */
+/* Releases up to 0.2.0 use only flock(), and the portable node only a record lock. No node runs on
+ * a file system without locks. */
 bool vxc_share_directory_lock(int fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};

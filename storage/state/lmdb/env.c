@@ -223,9 +223,9 @@ uint64_t vxc_lmdb_last_txnid(MDB_env *env)
 }
 
 /* LMDB trusts the lock file to name the latest commit. The file is ahead if another process created
- * it for a state that has been replaced since (store_compact.c). It is behind if a reader created it
- * while the writer used a deleted one, and the next commit would then overwrite earlier ones. It is
- * also briefly behind during a commit, while the writer mutex is held. */
+ * it for a state that has been replaced since (store_compact.c). It is behind if a reader created
+ * it while the writer used a deleted one, and the next commit would then overwrite earlier ones. It
+ * is also briefly behind during a commit, while the writer mutex is held. */
 static int check_lock_file(MDB_env *env, bool writes)
 {
     const uint64_t before = vxc_lmdb_last_txnid(env);

@@ -2,10 +2,11 @@
  *
  * vxc_pages_read_meta() judges the two meta pages; vxc_pages_walk() follows both trees from the
  * newer one and checks everything that LMDB relies on: page numbers, types and depths, node bounds,
- * key order, entry counts, and that every page is used at most once or free, never both. Branch pages
- * are read in key order, and leaves and large values in file order. The file is read through a private mapping: do it in a child
- * (verify.c), for a disk that fails answers with a signal. The format is that of liblmdb 0.9 on a
- * 64-bit little-endian machine; docs/reference/format.md says where its fields are.
+ * key order, entry counts, and that every page is used at most once or free, never both. Branch
+ * pages are read in key order, and leaves and large values in file order. The file is read through
+ * a private mapping: do it in a child (verify.c), for a disk that fails answers with a signal. The
+ * format is that of liblmdb 0.9 on a 64-bit little-endian machine; docs/reference/format.md says
+ * where its fields are.
  */
 #ifndef VXC_STORAGE_STATE_LMDB_PAGES_H
 #define VXC_STORAGE_STATE_LMDB_PAGES_H

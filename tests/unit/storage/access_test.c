@@ -1,5 +1,5 @@
-/* What each access to an uncached state reads, in bytes and in page faults. The memory limit is only
- * simulated; tests/integration/disk/page_cache.sh has a real one. */
+/* What each access to an uncached state reads, in bytes and in page faults. The memory limit is
+ * only simulated; tests/integration/disk/page_cache.sh has a real one. */
 #include "lmdb_fixture.h"
 
 #include "base/machine.h"
