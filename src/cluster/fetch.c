@@ -522,18 +522,18 @@ static void *unpack_and_walk(void *data)
 
     (void)pthread_setname_np(pthread_self(), "vxc-fetch"); /* for people who look at threads */
     vxc_thread_stand_back();                               /* votes and heartbeats come first */
-    f->part_fd = open(f->part, O_RDONLY | O_CLOEXEC);
+    f->part_fd = open(f->part, O_RDWR | O_CLOEXEC);
     f->trickle = vxc_disk_trickle_temporary();
     f->code = vxc_image_extract(f->part, f->unpacked, &progress, &f->info, &f->code_err);
-    if (f->part_fd >= 0) {
-        (void)close(f->part_fd); /* read-only */
-    }
     if (f->code == 0) {
         f->code = vxc_image_check_state(f->unpacked, &f->info, &progress, &f->code_err);
     }
     if (on_progress(f, VXC_IMAGE_WALKING, 0, 0)) {
         (void)unlink(f->origin_path);
         (void)unlink(f->part); /* here: the loop cannot spare the time that a large file takes */
+    }
+    if (f->part_fd >= 0) {
+        vxc_disk_release(f->part_fd);
     }
     atomic_store(&f->finished, true);
     return NULL;

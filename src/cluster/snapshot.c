@@ -203,7 +203,7 @@ static void *close_file(void *data)
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
     vxc_thread_stand_back();
-    (void)close(s->closing_fd); /* only read from */
+    vxc_disk_release(s->closing_fd);
     atomic_store(&s->closed, true);
     return NULL;
 }
@@ -259,7 +259,7 @@ static void tell(struct snapshot *s, enum vxc_logged what)
 static void take_file(struct snapshot *s)
 {
     if (s->fd < 0) {
-        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC);
+        s->fd = open(s->all->path, O_RDWR | O_CLOEXEC);
     }
     if (s->fd < 0) {
         s->state = FAILED;
@@ -306,7 +306,7 @@ static void collect(struct snapshot *s)
     }
     if (s->owner == NULL) {
         s->state = NONE;
-        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC); /* absent unless it was finished */
+        s->fd = open(s->all->path, O_RDWR | O_CLOEXEC); /* absent unless it was finished */
     } else if (s->code != 0) {
         s->state = FAILED;
         vxc_logger_event(s->all->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
@@ -621,9 +621,9 @@ static int open_part(struct snapshot *s, struct vxc_error *err)
     if (part == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    s->fd = open(part, O_RDONLY | O_CLOEXEC);
+    s->fd = open(part, O_RDWR | O_CLOEXEC);
     if (s->fd < 0 && errno == ENOENT) {
-        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC); /* it became ready just now */
+        s->fd = open(s->all->path, O_RDWR | O_CLOEXEC); /* it became ready just now */
     }
     if (s->fd < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", part, strerror(errno));

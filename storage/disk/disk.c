@@ -30,6 +30,7 @@ enum {
         256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
     TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* written at once, they delay the log only briefly */
+    RELEASE_BYTES = 8 * VXC_MIB,         /* are discarded in a few milliseconds */
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
 
@@ -161,6 +162,17 @@ void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
                                 POSIX_FADV_DONTNEED);
         }
     }
+}
+
+void vxc_disk_release(int fd)
+{
+    struct stat status;
+    off_t size = fstat(fd, &status) == 0 && status.st_nlink == 0 ? status.st_size : 0;
+
+    while (size > RELEASE_BYTES && ftruncate(fd, size - RELEASE_BYTES) == 0) {
+        size -= RELEASE_BYTES;
+    }
+    (void)close(fd); /* frees the rest */
 }
 
 int vxc_disk_allocate(int fd, uint64_t size, bool *reserved)

@@ -29,6 +29,10 @@ void vxc_disk_begin_flush(int fd, uint64_t offset, size_t size);
  * that was ever cut to 0 to the disk when it is closed, be it needed there or not. */
 int vxc_disk_empty(int fd);
 
+/* Closes a writable file that nobody else needs. If it has been deleted, frees its blocks in steps:
+ * a file system that discards them all at once blocks the disk for up to a second per gigabyte. */
+void vxc_disk_release(int fd);
+
 /* Writing a large file out while it grows, in small steps: the flush that is to come finds little
  * left, and at no time has the disk more than two steps of it before it gets to somebody's log. */
 struct vxc_disk_trickle {

@@ -342,6 +342,25 @@ static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
     deinit(&f);
 }
 
+static void the_received_file_is_truncated_before_it_is_closed(void **state)
+{
+    struct fixture f;
+    char path[4300];
+    int fd;
+
+    (void)state;
+    init(&f, 9);
+    begin(&f);
+    (void)go_on(&f, 2);
+    (void)snprintf(path, sizeof path, "%s/image.part", f.incoming);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    (void)go_on(&f, 1000);
+    check_ready(&f);
+    assert_in_range(lseek(fd, 0, SEEK_END), 0, 8 * VXC_MIB);
+    assert_int_equal(close(fd), 0);
+    deinit(&f);
+}
+
 /* Members of the same site wait for this one as long as its activity changes. */
 static void verification_counts_as_activity_for_a_limited_time(void **state)
 {
@@ -830,6 +849,7 @@ int main(void)
         cmocka_unit_test(an_image_comes_in_pieces_a_few_at_a_time),
         cmocka_unit_test(it_is_unpacked_while_it_arrives),
         cmocka_unit_test(a_slow_disk_throttles_the_transfer_and_is_no_timeout),
+        cmocka_unit_test(the_received_file_is_truncated_before_it_is_closed),
         cmocka_unit_test(verification_counts_as_activity_for_a_limited_time),
         cmocka_unit_test(what_cannot_be_unpacked_is_not_fetched_to_its_end),
         cmocka_unit_test(a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause),
