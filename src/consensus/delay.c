@@ -18,7 +18,7 @@ static bool is_waiting(uint64_t index, uint64_t entered, uint64_t completed)
 }
 
 /* An idle stage keeps its peak, because its last entry was a slow one. */
-static void note_recovery(struct vxc_delay *delay, uint64_t step_ms)
+void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms)
 {
     const uint64_t peak_ms = vxc_delay_peak_ms(delay);
     const uint64_t recent_ms = vxc_max_u64(delay->age_ms, delay->last_ms);
@@ -57,7 +57,6 @@ void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entere
         delay->next_index = entered;
         delay->next_age_ms = 0;
     }
-    note_recovery(delay, step_ms);
 }
 
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay)

@@ -21,6 +21,8 @@ struct vxc_delay {
  * to `completed`. */
 void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entered,
                       uint64_t completed);
+/* After an update: drops the peak if entries have been much faster for a second. */
+void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms);
 
 /* What a new entry can expect; 0 if none waits. */
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);

@@ -376,7 +376,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
     maybe_sync(freeze);
     if (freeze->paced) {
         vxc_table_stats(freeze->table, &table);
-        if (!is_trickling(freeze, &table, now_ms)) {
+        if (!is_trickling(freeze, &table, now_ms) || now_ms >= freeze->paced_until_ms) {
             set_paced(freeze, false);
         }
     }
@@ -389,6 +389,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
     vxc_table_stats(freeze->table, &table);
     if (is_large(freeze, &table) || now_ms >= due_ms(freeze, &table) || freeze->wanted != 0) {
         set_paced(freeze, is_trickling(freeze, &table, now_ms));
+        freeze->paced_until_ms = now_ms + VXC_COMMIT_PACE_MS_MAX;
         start_commit(freeze);
         maybe_sync(freeze);
         return VXC_FREEZE_LOOK_MS;

@@ -92,8 +92,9 @@ struct vxc_freeze {
     uint64_t looked_ms;                  /* at the statistics below */
     /* the node is not ready: what it replays is in the log, and commits only delay */
     bool replaying;
-    bool no_space; /* the store keeps its frozen rows and tries again */
-    bool paced;    /* the running commit may pause */
+    bool no_space;           /* the store keeps its frozen rows and tries again */
+    bool paced;              /* the running commit may pause */
+    uint64_t paced_until_ms; /* after this, it is no longer slow on purpose */
 
     uint64_t checkpoint_index; /* of the last one that was committed; 0 = none in this life */
     uint64_t checkpoint_digest;

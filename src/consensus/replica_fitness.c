@@ -67,6 +67,9 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     vxc_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable), replica->applied_index);
     vxc_delay_update(&f->commit, step_ms, freeze->committed.index + is_committing,
                      freeze->committed.index);
+    /* Not for commits: a fast one may merely be small, and a slow one stops no light writer. */
+    vxc_delay_note_recovery(&f->log, step_ms);
+    vxc_delay_note_recovery(&f->apply, step_ms);
 }
 
 void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size)

@@ -110,7 +110,9 @@ static bool is_better(const struct vxc_replica *replica, const struct vxc_replic
     case VXC_IMPAIRED_APPLY:
         return is_known && is_faster(report->apply_ms, vxc_delay_current_ms(&f->apply));
     case VXC_IMPAIRED_STATE:
-        return is_known ? is_faster(report->commit_ms, vxc_replica_commit_ms(replica))
+        /* A follower that is still applying the same entries has yet to commit them. */
+        return is_known ? is_faster(vxc_max_u64(report->commit_ms, report->apply_ms),
+                                    vxc_replica_commit_ms(replica))
                         : replica->state_watch.hangs;
     case VXC_IMPAIRED_LOG:
         return has_faster_log(replica, peer);

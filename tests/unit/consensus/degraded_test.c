@@ -454,6 +454,36 @@ static void a_slow_commit_pauses_only_heavy_writers(void **state)
     put(&c, first, "light", "v");
 }
 
+static void a_paced_commit_that_takes_too_long_is_reported(void **state)
+{
+    (void)state;
+    disks[second].commit_runs = true;
+    for (int i = 0; !vxc_table_freezing(c.worlds[second].table); i++) {
+        assert_in_range(i, 0, TURNS_MAX);
+        write_for(10);
+    }
+    assert_true(replica(second)->freeze.paced);
+    write_for(2 * SECOND);
+    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 900, 2100);
+}
+
+static void a_small_commit_does_not_hide_a_slow_one(void **state)
+{
+    (void)state;
+    delay_commit(second);
+    turns(&c, 2 * SECOND);
+    disks[second].commit_runs = false;
+    for (int i = 0; i < 4; i++) {
+        turns(&c, 1);
+        disks[second].commit_runs = true;
+        write_async(1);
+        turns(&c, SECOND / 4);
+        disks[second].commit_runs = false;
+        turns(&c, SECOND / 4);
+    }
+    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 2000, 3000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -464,6 +494,8 @@ int main(void)
         TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
+        TEST(a_paced_commit_that_takes_too_long_is_reported),
+        TEST(a_small_commit_does_not_hide_a_slow_one),
         TEST(a_hung_primary_hands_over_to_members_that_have_just_recovered),
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
