@@ -94,6 +94,7 @@ static void read_range(struct vxc_prefetch_step *step, const struct vxc_command 
     struct vxc_prefetch *p = step->progress;
     VXC_UNINITIALIZED struct vxc_row_key prefix;
     const uint64_t rows = vxc_multimap_range(fsm, command, &prefix);
+    const uint64_t work_end = vxc_fsm_work(fsm) + VXC_WORK_PER_STEP;
     struct vxc_slice key = {0}, body;
 
     if (rows >= (vxc_fsm_is_cold(fsm) ? 1 : RANGE_ROWS_MIN)) {
@@ -104,7 +105,7 @@ static void read_range(struct vxc_prefetch_step *step, const struct vxc_command 
         while (!step->is_stopped && p->range_size < RANGE_SIZE_MAX &&
                vxc_table_scan_next(scan, &key, &body)) {
             p->range_size += (uint32_t)body.size;
-            step->is_stopped = vxc_fsm_stalled_us(fsm) >= step->end_us;
+            step->is_stopped = vxc_fsm_work(fsm) >= work_end;
         }
         if (step->is_stopped) {
             vxc_buffer_clear(&p->last);

@@ -8,8 +8,9 @@
 #include "fsm/fsm.h"
 
 enum {
-    /* µs of stalls after which a step is complete: a quarter of the work for a turn. */
-    VXC_STALL_US_PER_STEP = VXC_READ_WORK_PER_TURN / VXC_WORK_PER_STALLED_US / 4,
+    /* A step is complete after this, so that several connections share a turn. */
+    VXC_WORK_PER_STEP = VXC_READ_WORK_PER_TURN / 4,
+    VXC_STALL_US_PER_STEP = VXC_WORK_PER_STEP / VXC_WORK_PER_STALLED_US,
     /* µs of stalls after which a page of a scan is complete: well above a client's round trip. */
     VXC_STALL_US_PER_PAGE = 10000,
 };

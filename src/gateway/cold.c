@@ -48,6 +48,9 @@ bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *comm
     const bool is_complete = vxc_fsm_prefetch(fsm, command, progress);
 
     vxc_cold_charge(caller, vxc_fsm_stalled_us(fsm) - begun_us);
+    if (!is_complete) {
+        enqueue(caller);
+    }
     return is_complete;
 }
 

@@ -31,7 +31,7 @@ enum {
     VALUE_PLAIN = 0,
     VALUE_HASHED = 1,
     VALUE_HASH_SIZE = 16,
-    SEARCH_WORK = VXC_STALL_US_PER_STEP * VXC_WORK_PER_STALLED_US, /* of one step of a search */
+    REMOVAL_WORK = 12, /* per entry of a key, beyond the table's count */
 };
 
 static_assert(KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16 + 1 + VALUE_HASH_SIZE <=
@@ -248,7 +248,7 @@ enum search { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
 /* Continues where the last call has stopped. Only a query may ask for more than one step. */
 static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
 {
-    const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + SEARCH_WORK : UINT64_MAX;
+    const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + VXC_WORK_PER_STEP : UINT64_MAX;
     enum search outcome = SEARCH_ABSENT;
     struct vxc_table_scan *scan;
     struct vxc_row_key prefix;
@@ -371,6 +371,7 @@ static bool remove_entries(struct vxc_fsm *fsm, struct key_removal *removal)
             vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
             break;
         }
+        fsm->extra_work += REMOVAL_WORK;
         removal->count++;
         removal->size += entry.key.size + entry.value.size;
         vxc_row_key_set(&removal->last, key);

@@ -14,12 +14,12 @@ seconds=${COLD_SECONDS:-4}
 patient=(vxc -q --timeout "${hang_seconds}s")
 
 random_keys() { # SEED COUNT FORMAT
-    awk -v seed="$1" -v count="$2" -v format="$3\n" -v keys=$KEYS \
+    awk -v seed="$1" -v count="$2" -v format="$3\n" -v keys="$KEYS" \
         'BEGIN { srand(seed); while (count--) printf format, sprintf("key:%012d", int(rand() * keys)) }'
 }
 
 load() {
-    "${patient[@]}" -o json bench --no-fill --keys $KEYS --value-size 900 --seconds "$seconds" "$@" >"$work/load"
+    "${patient[@]}" -o json bench --no-fill --keys "$KEYS" --value-size 900 --seconds "$seconds" "$@" >"$work/load"
 }
 
 export_part() {

@@ -122,6 +122,31 @@ static void a_multimap_key_is_removed_in_steps(void **state)
     assert_int_equal(size_of(h, VXC_OP_MULTIMAP_SIZE), 0);
 }
 
+static uint64_t no_stall(struct vxc_stall_meter *meter, bool after)
+{
+    (void)meter, (void)after;
+    return 0;
+}
+
+static void a_cached_range_is_prefetched_in_steps_too(void **state)
+{
+    struct harness *h = *state;
+    const struct vxc_command remove = fixture_command(VXC_OP_MULTIMAP_REMOVE_KEY, "m", "k", NULL);
+    struct vxc_command put = fixture_command(VXC_OP_MULTIMAP_PUT, "m", "k", NULL);
+    struct vxc_prefetch progress = {0};
+    unsigned steps = 1;
+
+    for (unsigned i = 0; i < VXC_READ_WORK_PER_TURN; i++) {
+        put.value = key_of(i);
+        (void)harness_run(h, put);
+    }
+    vxc_table_set_meter(h->f.table, (struct vxc_stall_meter){.lap_us = no_stall});
+    while (!vxc_fsm_prefetch(h->f.fsm, &remove, &progress)) {
+        steps++;
+    }
+    assert_in_range(steps, 4, 10);
+}
+
 static void pages_are_short_but_complete_together(void **state)
 {
     struct harness *h = *state;
@@ -257,6 +282,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_transaction_reads_its_rows_in_steps),
         test(a_multimap_key_is_removed_in_steps),
+        test(a_cached_range_is_prefetched_in_steps_too),
         test(pages_are_short_but_complete_together),
         test(the_application_nodes_stay_on_one_page),
         test(a_dump_does_not_read_cleared_rows),
