@@ -168,6 +168,9 @@ while True:
     exits 2 vxc dump --data /nosuchfolder
     exits 2 vxc dump --data .
     says 'it contains no Raft log'
+    mkdir looped && ln -s log looped/log # root would not get EACCES
+    exits 2 vxc dump --data looped
+    says 'looped/log: '
 }
 
 @test "damaged files: exit 6, with the file named" {

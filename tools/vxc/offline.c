@@ -63,7 +63,13 @@ static int find_folders(struct offline *o, const char *data)
     if (stat(data, &st) != 0) {
         return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "%s: %s", data, strerror(errno));
     }
-    if (stat(o->log_path, &st) != 0 || !S_ISDIR(st.st_mode)) {
+    const int errnum = stat(o->log_path, &st) != 0 ? errno : 0;
+
+    if (errnum != 0 && errnum != ENOENT && errnum != ENOTDIR) {
+        return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "%s: %s%s", o->log_path, strerror(errnum),
+                            errnum == EACCES ? "; run this as the node's user" : "");
+    }
+    if (errnum != 0 || !S_ISDIR(st.st_mode)) {
         return vxc_cli_fail(o->cli, VXC_EXIT_USAGE,
                             "%s is not a vxcd data directory: it contains no Raft log", data);
     }
