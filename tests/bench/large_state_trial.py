@@ -16,6 +16,7 @@ MEMORY, IOPS, LOW_IOPS = 160 << 20, 3000, 500  # of each member; the duration gr
 READY_S = 180  # for a start or a recovery; beyond it, the result is a timeout
 VALUE_SIZE, FILE_BYTES_PER_KEY = 900, 1600
 FILL_MEMORY_TIMES = 4  # the size of the state file, so that it is written in many commits, but without disk reads
+FILL_S = 3600  # detects a hang; a busy machine has needed over 20 minutes
 FLUSH_PUTS = 25_000  # etcd keeps up to 15,000 log entries in memory, which must not be the large ones of the fill
 GETS_PER_S, PUTS_PER_S, SECONDS, WINDOW_S = 2000, 1000, 20, 5
 LIGHT = Load("light", "hold", rate=20, size=100)
@@ -72,7 +73,7 @@ class Trial:
 
     def _write(self, load: Load, count: int) -> None:
         with self._running(load) as tenant:
-            until(lambda: tenant.count() >= count, 1200, "%d puts" % count, 1)
+            until(lambda: tenant.count() >= count, FILL_S, "%d puts" % count, 1)
 
     def fill(self) -> Result:
         self._write(self.bulk, self.bulk.keys)

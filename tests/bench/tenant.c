@@ -9,7 +9,13 @@
 #include <string.h>
 #include <time.h>
 
-enum { NS_PER_MS = 1000000, STEP_MS = 2, BULK_PIPELINE = 1000, FILL_TIMEOUT_MS = 600000 };
+enum {
+    NS_PER_MS = 1000000,
+    STEP_MS = 2,
+    BULK_PIPELINE = 1000,
+    FILL_PIPELINE = 4000,
+    FILL_TIMEOUT_MS = 600000
+};
 
 static atomic_size_t completed;
 static sem_t replies;
@@ -69,7 +75,7 @@ static size_t send_due(const struct tenant *t, const char *mode, size_t sent, ui
             tenant_put(t, sent, 0);
         }
     } else if (strcmp(mode, "fill") == 0) {
-        for (const size_t end = completed + BULK_PIPELINE; sent < end && sent < t->keys; sent++) {
+        for (const size_t end = completed + FILL_PIPELINE; sent < end && sent < t->keys; sent++) {
             tenant_put(t, sent, 0);
         }
     } else if (strcmp(mode, "mixed") == 0) {
