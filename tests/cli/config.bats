@@ -189,5 +189,5 @@ both_exit() { # STATUS LINES [FLAG…]
         jq -r '.properties.config.properties | keys[]' "$chart/values.schema.json"
         grep -oP '^ +- .*?--\K[a-z][a-z-]*' "$chart/templates/members.yaml"
         printf '%s\n' "${omitted[@]}" "${environment[@]}"
-    } | sort)
+    } | sort -u)
 }
