@@ -1,46 +1,78 @@
 #include "cluster/pace.h"
 
 #include "base/order.h"
+#include "storage/state/stall.h"
 
 #include <time.h>
 
-enum { PAUSE_NS_MAX = 100 * 1000 * 1000 }; /* a cancellation waits for the pause */
+enum {
+    PAUSE_NS_MAX = 100 * 1000 * 1000, /* a cancellation waits for the pause */
+    POLL_NS = 10 * 1000 * 1000,
+    POLLS_MAX = 200,             /* for one chunk, so that the receiver sees progress */
+    UNUSED_STALLS_MAX = 2000,    /* those of VXC_PACE_LOOK_MS on a fast disk */
+    STALLED_US_PER_MS_MIN = 333, /* from this, the disk limits the requests */
+};
 
 void vxc_pace_init(struct vxc_pace *pace)
 {
     pace->ended = false;
-    pace->file_bytes_max = pace->cpu_ns = 0;
+    pace->first_file_bytes = pace->cpu_ns = pace->faults = pace->used_stalls = 0;
     atomic_store(&pace->pauses, false);
 }
 
 bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms)
 {
     return !pace->ended &&
-           (pace->file_bytes_max == 0 || now_ms - pace->looked_ms >= VXC_PACE_LOOK_MS);
+           (pace->first_file_bytes == 0 || now_ms - pace->looked_ms >= VXC_PACE_LOOK_MS);
 }
 
-void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, uint64_t work,
+void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
                    const struct vxc_store_stats *store, uint64_t log_bytes,
                    uint64_t disk_free_bytes)
 {
-    if (pace->file_bytes_max == 0) {
+    const uint64_t ms = now_ms - pace->looked_ms;
+
+    if (pace->first_file_bytes == 0) {
+        pace->first_file_bytes = store->file_bytes;
         pace->growth_bytes_max = vxc_min_u64(store->live_bytes / 2, disk_free_bytes / 4);
-        pace->file_bytes_max = store->file_bytes + pace->growth_bytes_max + 1;
-    } else if (store->file_bytes >= pace->file_bytes_max || log_bytes > pace->growth_bytes_max ||
-               store->no_space) {
+        pace->cold_growth_bytes_max = vxc_min_u64(2 * store->live_bytes, disk_free_bytes / 4);
+    } else if (store->file_bytes > pace->first_file_bytes + pace->growth_bytes_max ||
+               log_bytes > pace->growth_bytes_max || store->no_space) {
         vxc_pace_end(pace);
     } else {
-        atomic_store(&pace->pauses, (work - pace->work) * 1000 >=
-                                        (now_ms - pace->looked_ms) * VXC_PACE_BUSY_WORK_PER_S);
+        const bool is_cold = load.stalled_us - pace->load.stalled_us >= ms * STALLED_US_PER_MS_MIN;
+
+        pace->growth_bytes_max = is_cold ? pace->cold_growth_bytes_max : pace->growth_bytes_max;
+        atomic_store(&pace->shares_reads, is_cold);
+        atomic_store(&pace->pauses,
+                     (load.work - pace->load.work) * 1000 >= ms * VXC_PACE_BUSY_WORK_PER_S);
     }
+    atomic_store(&pace->stalls, load.stalls);
     pace->looked_ms = now_ms;
-    pace->work = work;
+    pace->load = load;
 }
 
 void vxc_pace_end(struct vxc_pace *pace)
 {
     pace->ended = true;
     atomic_store(&pace->pauses, false);
+}
+
+/* By count: a disk with an IOPS limit lets a short burst take all reads of a period. */
+static void share_reads(struct vxc_pace *pace)
+{
+    const uint64_t faults = vxc_stall_faults();
+    const uint64_t due = pace->used_stalls + (faults - pace->faults) * VXC_PACE_STALLS_PER_READ;
+
+    for (int i = 0; i < POLLS_MAX && atomic_load(&pace->pauses) &&
+                    atomic_load(&pace->shares_reads) && atomic_load(&pace->stalls) < due;
+         i++) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL); /* may be shorter */
+    }
+    const uint64_t stalls = atomic_load(&pace->stalls);
+
+    pace->faults = faults;
+    pace->used_stalls = stalls - vxc_min_u64(stalls - vxc_min_u64(due, stalls), UNUSED_STALLS_MAX);
 }
 
 void vxc_pace_pause(struct vxc_pace *pace)
@@ -56,4 +88,5 @@ void vxc_pace_pause(struct vxc_pace *pace)
         time = (struct timespec){.tv_nsec = (long)vxc_min_u64(pause_ns, PAUSE_NS_MAX)};
         (void)nanosleep(&time, NULL); /* a shorter pause is harmless */
     }
+    share_reads(pace);
 }

@@ -3,11 +3,13 @@
  * A low priority does not keep a snapshot from delaying clients: its thread finishes each time
  * slice, and it also occupies the disk, the network and the event loop. So while the node is
  * serving requests, that thread works a quarter of the time, in short steps, and a member receives
- * the snapshot at a fixed rate.
+ * the snapshot at a fixed rate. While requests mostly wait for the disk, the thread also gets only
+ * a fifth of the reads.
  *
  * LMDB cannot reuse pages while a snapshot is written, and the Raft log is held for a member that
  * receives one. Pacing therefore ends when either has grown by half of the state or by a quarter
- * of the free disk space. */
+ * of the free disk space. A snapshot that shares the reads takes longer, and allows twice the
+ * state. */
 #ifndef VXC_CLUSTER_PACE_H
 #define VXC_CLUSTER_PACE_H
 
@@ -19,25 +21,35 @@
 
 enum {
     VXC_PACE_LOOK_MS = 100,
-    VXC_PACE_BUSY_WORK_PER_S = 200,         /* row operations; an idle node does far fewer */
-    VXC_PACE_PAUSE_TIMES = 3,               /* the CPU time used since the last pause */
+    VXC_PACE_BUSY_WORK_PER_S = 200, /* row operations; an idle node does far fewer */
+    VXC_PACE_PAUSE_TIMES = 3,       /* the CPU time used since the last pause */
+    VXC_PACE_STALLS_PER_READ = 4,   /* of the event loop, for each disk read of the thread */
     VXC_PACE_SEND_BYTES_PER_MS = 32 * 1024, /* to each member: a quarter of a 1 Gbit/s link */
     VXC_PACE_SEND_MS = 2,                   /* between two pieces */
 };
 
-struct vxc_pace {
-    bool ended;
-    uint64_t looked_ms, work;
-    uint64_t file_bytes_max; /* 0 = not looked yet */
-    uint64_t growth_bytes_max;
-    atomic_bool pauses;
-    uint64_t cpu_ns; /* of the snapshot's thread at its last pause; only that thread uses it */
+/* Totals of the event loop; see vxc_fsm_work() and fsm/prefetch.h. */
+struct vxc_pace_load {
+    uint64_t work, stalls, stalled_us;
 };
 
-/* Loop thread. `work` is vxc_fsm_work(), and `log_bytes` the held log. */
+struct vxc_pace {
+    bool ended;
+    uint64_t looked_ms;
+    struct vxc_pace_load load;
+    uint64_t first_file_bytes; /* 0 = not looked yet */
+    uint64_t growth_bytes_max, cold_growth_bytes_max;
+    atomic_bool pauses, shares_reads;
+    _Atomic uint64_t stalls;
+    /* Only the snapshot's thread uses these. */
+    uint64_t cpu_ns, faults; /* at its last pause */
+    uint64_t used_stalls;    /* that have earned it its reads so far */
+};
+
+/* Loop thread. `log_bytes` is the held log. */
 void vxc_pace_init(struct vxc_pace *pace);
 bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
-void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, uint64_t work,
+void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
                    const struct vxc_store_stats *store, uint64_t log_bytes,
                    uint64_t disk_free_bytes);
 /* The rest of the snapshot runs at full speed. */

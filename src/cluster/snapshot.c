@@ -6,6 +6,7 @@
 #include "base/order.h"
 #include "base/thread.h"
 #include "cluster/pace.h"
+#include "fsm/prefetch.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/prefetch.h"
 
@@ -326,6 +327,7 @@ static void drop(struct snapshot *s)
     s->owner = NULL;
     give_room_back(s);
     if (s->state == WRITING) {
+        vxc_pace_end(&s->pace);
         atomic_store(&s->canceled, true); /* collect() finds its end */
         collect(s);
         return;
@@ -383,6 +385,7 @@ void vxc_snapshots_cancel(struct vxc_snapshots *all)
         return;
     }
     if (s->state == WRITING) {
+        vxc_pace_end(&s->pace);
         atomic_store(&s->canceled, true);
         (void)pthread_join(s->thread,
                            NULL); /* it looks at every chunk; it may have got to its end */
@@ -551,7 +554,7 @@ uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, struct vxc_replica *repli
     return wait_ms;
 }
 
-void vxc_snapshots_pace(struct vxc_snapshots *all, uint64_t work, uint64_t log_bytes)
+void vxc_snapshots_pace(struct vxc_snapshots *all, const struct vxc_fsm *fsm, uint64_t log_bytes)
 {
     struct vxc_store *store = all->options.store;
 
@@ -560,8 +563,11 @@ void vxc_snapshots_pace(struct vxc_snapshots *all, uint64_t work, uint64_t log_b
         struct vxc_store_stats stats;
 
         if ((s->state == WRITING || s->state == READY) && vxc_pace_is_due(&s->pace, now_ms(all))) {
+            const struct vxc_pace_load load = {vxc_fsm_work(fsm), vxc_fsm_stalls(fsm),
+                                               vxc_fsm_stalled_us(fsm)};
+
             vxc_store_stats(store, &stats);
-            vxc_pace_look(&s->pace, now_ms(all), work, &stats, log_bytes,
+            vxc_pace_look(&s->pace, now_ms(all), load, &stats, log_bytes,
                           vxc_store_space(store, &space) ? space.disk_free : UINT64_MAX);
         }
     }

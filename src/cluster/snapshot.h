@@ -73,9 +73,10 @@ void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
 void vxc_snapshots_await(struct vxc_snapshots *snapshots, uint64_t index);
 /* Part of each turn; returns ms until it wants the next. */
 uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, struct vxc_replica *replica);
-/* Called each turn, this slows snapshots while clients are active (pace.h). `work` is
- * vxc_fsm_work(), and `log_bytes` the Raft log that is held for them. */
-void vxc_snapshots_pace(struct vxc_snapshots *snapshots, uint64_t work, uint64_t log_bytes);
+/* Called each turn, this slows snapshots while clients are active (pace.h).
+ * `log_bytes` is the Raft log that is held for them. */
+void vxc_snapshots_pace(struct vxc_snapshots *snapshots, const struct vxc_fsm *fsm,
+                        uint64_t log_bytes);
 /* The existing snapshots are no longer paced. */
 void vxc_snapshots_hurry(struct vxc_snapshots *snapshots);
 

@@ -467,7 +467,7 @@ static void pace(struct vxc_supply *s)
     if (is_urgent(s, log_bytes)) {
         vxc_snapshots_hurry(s->snapshots);
     }
-    vxc_snapshots_pace(s->snapshots, vxc_fsm_work(s->fsm), log_bytes);
+    vxc_snapshots_pace(s->snapshots, s->fsm, log_bytes);
 }
 
 /* ---- answers ---- */

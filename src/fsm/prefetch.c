@@ -18,6 +18,14 @@ enum {
     DEADLINES_PER_PAGE = VXC_EXPIRY_SCAN_ROWS_PER_ENTRY / VXC_REAP_ROWS_PER_ENTRY, /* or more */
 };
 
+uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm)
+{
+    struct vxc_table_stats stats;
+
+    vxc_table_stats(fsm->table, &stats);
+    return stats.stalls_total;
+}
+
 uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm)
 {
     return vxc_table_stalled_us(fsm->table);

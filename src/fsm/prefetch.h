@@ -32,6 +32,7 @@ bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
  * for one turn. */
 bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query);
 
+uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm);
 /* Whether a read has stalled recently. */
 bool vxc_fsm_is_cold(const struct vxc_fsm *fsm);

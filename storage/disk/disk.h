@@ -51,7 +51,7 @@ int vxc_disk_write_out(int fd);
 int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size);
 
 /* A sequential reader or writer has advanced from `before` to `after`. Drops clean pages far behind
- * it, so that a file which is used once occupies at most a quarter of the memory. */
+ * it, so that a file which is used once occupies at most 1/16 of the memory. */
 void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after);
 
 /* Makes the file `size` bytes long and reserves them. *reserved says whether the file system could

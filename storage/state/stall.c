@@ -7,7 +7,7 @@
 /* No disk is faster, so a shorter access needs no system call. */
 enum { STALL_US_MIN = 20 };
 
-static uint64_t major_faults(void)
+uint64_t vxc_stall_faults(void)
 {
     struct rusage usage = {0};
 
@@ -25,11 +25,11 @@ static uint64_t lap_us(struct vxc_stall_meter *meter, bool after)
     if (!after || took_us < STALL_US_MIN) {
         return 0;
     }
-    meter->faults = major_faults();
+    meter->faults = vxc_stall_faults();
     return meter->faults != faults ? took_us : 0;
 }
 
 struct vxc_stall_meter vxc_stall_meter_system(void)
 {
-    return (struct vxc_stall_meter){.lap_us = lap_us, .faults = major_faults()};
+    return (struct vxc_stall_meter){.lap_us = lap_us, .faults = vxc_stall_faults()};
 }

@@ -18,7 +18,8 @@ struct vxc_stall_meter {
     uint64_t faults;
 };
 
-/* Measures the major page faults of the calling thread. */
+/* The major page faults of the calling thread so far, and a meter for them. */
+uint64_t vxc_stall_faults(void);
 struct vxc_stall_meter vxc_stall_meter_system(void);
 
 #endif

@@ -10,13 +10,20 @@
 #include <time.h>
 
 __typeof__(nanosleep) __wrap_nanosleep;
+uint64_t __wrap_vxc_stall_faults(void);
 
 enum { BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000, PLENTY = 1000000 };
 
 static int sleeps;
 static struct vxc_pace pace;
 static struct vxc_store_stats store;
-static uint64_t now_ms, total_work, log_bytes;
+static struct vxc_pace_load load;
+static uint64_t now_ms, log_bytes, faults;
+
+uint64_t __wrap_vxc_stall_faults(void)
+{
+    return faults;
+}
 
 int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
 {
@@ -30,9 +37,9 @@ int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
 static bool pauses_after(uint64_t work, uint64_t disk_free)
 {
     now_ms += VXC_PACE_LOOK_MS;
-    total_work += work;
+    load.work += work;
     if (vxc_pace_is_due(&pace, now_ms)) {
-        vxc_pace_look(&pace, now_ms, total_work, &store, log_bytes, disk_free);
+        vxc_pace_look(&pace, now_ms, load, &store, log_bytes, disk_free);
     }
     sleeps = 0;
     vxc_pace_pause(&pace);
@@ -94,10 +101,34 @@ static void a_commit_without_disk_space_ends_the_pauses(void **state)
     assert_false(pauses_after(BUSY, PLENTY));
 }
 
+/* Whether the thread waits after 100 disk reads, while the event loop had these stalls. */
+static bool waits_for_reads(uint64_t stalls, uint64_t stalled_ms)
+{
+    faults += 100;
+    load.stalls += stalls;
+    load.stalled_us += stalled_ms * 1000;
+    return pauses_after(BUSY, PLENTY) && sleeps > 1;
+}
+
+static void it_leaves_most_reads_to_requests_that_wait_for_the_disk(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS / 10));
+    assert_true(waits_for_reads(399, VXC_PACE_LOOK_MS));
+    assert_false(waits_for_reads(790, VXC_PACE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS));
+    store.file_bytes += 2 * store.live_bytes;
+    assert_true(waits_for_reads(10, VXC_PACE_LOOK_MS));
+    store.file_bytes++;
+    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
+        cmocka_unit_test(it_leaves_most_reads_to_requests_that_wait_for_the_disk),
         cmocka_unit_test(growth_of_the_state_file_ends_the_pauses),
         cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),
         cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
