@@ -484,10 +484,9 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
     struct vxc_fetch *f = data;
     bool canceled;
 
-    (void)step;
     (void)done;
     (void)total;
-    f->activity++;
+    f->activity += step != VXC_IMAGE_WALKING; /* a verification that hangs is polled too */
     (void)pthread_mutex_lock(&f->lock);
     canceled = f->canceled;
     (void)pthread_mutex_unlock(&f->lock);

@@ -29,8 +29,8 @@
 /* ---- fork and io_uring ---- */
 
 /* WebAssembly checks every memory access, so a corrupt file cannot do worse than stop the node. */
-int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
-                          struct vxc_error *err)
+int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                          struct vxc_verify_report *report, struct vxc_error *err)
 {
     return vxc_verify_file(fd, path, report, err);
 }

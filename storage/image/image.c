@@ -271,16 +271,28 @@ int vxc_image_extract(const char *path, const char *folder,
 
 /* ---- checking what was unpacked ---- */
 
-/* `fd` is the state file, or -1 if `path` is its directory. */
+struct verification {
+    const struct vxc_image_progress *progress;
+    uint64_t total;
+};
+
+static bool is_canceled(const void *data)
+{
+    const struct verification *v = data;
+
+    return vxc_image_tell(v->progress, VXC_IMAGE_WALKING, 0, v->total, NULL) != 0;
+}
+
 static int check_state(int fd, const char *path, const struct vxc_image_info *info,
                        const struct vxc_image_progress *progress, struct vxc_error *err)
 {
+    const struct verification verification = {progress, info->raw_bytes};
+    const struct vxc_verify_cancel cancel = {&verification, is_canceled};
     struct vxc_verify_report report;
     int rv = vxc_image_tell(progress, VXC_IMAGE_WALKING, 0, info->raw_bytes, err);
 
     if (rv == 0) {
-        rv = fd >= 0 ? vxc_verify_descriptor(fd, path, &report, err)
-                     : vxc_verify_state(path, &report, err);
+        rv = vxc_verify_descriptor(fd, path, &cancel, &report, err);
     }
     if (rv != 0) {
         return rv;
@@ -299,7 +311,17 @@ static int check_state(int fd, const char *path, const struct vxc_image_info *in
 int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
                           const struct vxc_image_progress *progress, struct vxc_error *err)
 {
-    return check_state(-1, path, info, progress, err);
+    char file[PATH_MAX + sizeof "/data.mdb"];
+    int fd, rv;
+
+    (void)snprintf(file, sizeof file, "%s/data.mdb", path);
+    fd = open(file, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return failed(err, "open", file);
+    }
+    rv = check_state(fd, file, info, progress, err);
+    (void)close(fd); /* read-only */
+    return rv;
 }
 
 void vxc_image_remove_folder(const char *path)

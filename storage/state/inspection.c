@@ -192,7 +192,7 @@ int vxc_inspection_verify(const struct vxc_inspection *i, struct vxc_error *err)
 {
     struct vxc_verify_report report;
 
-    return vxc_verify_descriptor(i->fd, i->data_path, &report, err);
+    return vxc_verify_descriptor(i->fd, i->data_path, NULL, &report, err);
 }
 
 struct MDB_env *vxc_inspection_env(const struct vxc_inspection *i)

@@ -423,7 +423,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
     if (fd < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", file, strerror(errno));
     } else {
-        rv = vxc_verify_descriptor(fd, file, report, err);
+        rv = vxc_verify_descriptor(fd, file, NULL, report, err);
         (void)close(fd);
     }
     vxc_free(file);

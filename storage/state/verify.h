@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_verify_report {
@@ -19,9 +20,16 @@ struct vxc_verify_report {
  * VXC_EFOREIGN, VXC_EVERSION, VXC_EIO. The environment must not be open in this process. */
 int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct vxc_error *err);
 
-/* The same for an open state file. `path` is for messages. */
-int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
-                          struct vxc_error *err);
+/* Polled on the caller's thread while the child runs. */
+struct vxc_verify_cancel {
+    const void *data;
+    bool (*is_requested)(const void *data);
+};
+
+/* The same for an open state file; also VXC_ECANCELED. `path` is for messages. `cancel` may be
+ * NULL. */
+int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                          struct vxc_verify_report *report, struct vxc_error *err);
 
 /* The same for a file that this process has just written, and without a child. `path` is for
  * messages. */

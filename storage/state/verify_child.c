@@ -3,12 +3,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+enum { CANCEL_POLL_MS = 20 }; /* the event loop may be waiting for the caller's thread */
 
 /* It goes through a pipe between two images of the same program, so raw bytes are fine. */
 struct verdict {
@@ -91,15 +94,22 @@ static bool is_crash(int number)
            number == SIGILL;
 }
 
+static int reap(pid_t child)
+{
+    int status = 0;
+
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    return status;
+}
+
 static int judge(pid_t child, int in, const char *path, struct vxc_verify_report *report,
                  struct vxc_error *err)
 {
     struct verdict verdict;
     bool whole = read_verdict(in, &verdict);
-    int status = 0;
+    const int status = reap(child);
 
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
     if (WIFSIGNALED(status)) {
         const int number = WTERMSIG(status);
 
@@ -123,8 +133,21 @@ static int judge(pid_t child, int in, const char *path, struct vxc_verify_report
     return 0;
 }
 
-int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
-                          struct vxc_error *err)
+/* Waits until the child has a result or has exited. False if canceled before that. */
+static bool await_child(int in, const struct vxc_verify_cancel *cancel)
+{
+    struct pollfd result = {.fd = in, .events = POLLIN};
+
+    while (poll(&result, 1, CANCEL_POLL_MS) <= 0) {
+        if (cancel->is_requested(cancel->data)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                          struct vxc_verify_report *report, struct vxc_error *err)
 {
     pid_t parent = getpid();
     int ends[2];
@@ -142,6 +165,10 @@ int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *re
     (void)close(ends[1]);
     if (child < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "fork: %s", strerror(errno));
+    } else if (cancel != NULL && !await_child(ends[0], cancel)) {
+        (void)kill(child, SIGKILL);
+        (void)reap(child);
+        rv = vxc_error_set(err, VXC_ECANCELED, "canceled");
     } else {
         rv = judge(child, ends[0], path, report, err);
     }

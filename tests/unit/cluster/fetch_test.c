@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -384,6 +385,45 @@ static void verification_counts_as_activity_for_a_limited_time(void **state)
     disk_blocks = false;
     (void)go_on(&f, 0);
     assert_true(before < soon && soon == late);
+    deinit(&f);
+}
+
+static int hang_fd = -1; /* a new child process writes to this before and after it hangs */
+
+static void hang_in_child(void)
+{
+    enum { HANG_MS = 30000 };
+
+    if (hang_fd >= 0 && write(hang_fd, "<", 1) == 1 && poll(NULL, 0, HANG_MS) == 0 &&
+        write(hang_fd, ">", 1) == 1) {
+        _exit(1);
+    }
+}
+
+static void canceling_does_not_wait_for_the_verification(void **state)
+{
+    struct fixture f;
+    int ends[2];
+    char byte;
+
+    (void)state;
+    init(&f, 1);
+    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(pthread_atfork(NULL, NULL, hang_in_child), 0);
+    hang_fd = ends[1];
+    begin(&f);
+    while (f.sent_count > 0) {
+        const struct vxc_message m = take_sent(&f);
+
+        answer(&f, &m);
+    }
+    assert_int_equal(read(ends[0], &byte, 1), 1);
+    vxc_fetch_end(f.fetch);
+    hang_fd = -1;
+    assert_int_equal(close(ends[1]), 0);
+    assert_int_equal(read(ends[0], &byte, 1), 0);
+    assert_int_equal(close(ends[0]), 0);
+    assert_int_not_equal(access(f.incoming, F_OK), 0);
     deinit(&f);
 }
 
@@ -862,6 +902,7 @@ int main(void)
         cmocka_unit_test(an_image_of_another_cluster_or_too_old_is_refused_by_its_header),
         cmocka_unit_test(announcements_to_the_engine_are_not_taken),
         cmocka_unit_test(it_can_end_at_any_time),
+        cmocka_unit_test(canceling_does_not_wait_for_the_verification),
         cmocka_unit_test(a_restart_in_the_middle_goes_on_where_it_was),
         cmocka_unit_test(another_image_than_before_the_restart_begins_anew),
         cmocka_unit_test(what_a_power_failure_has_spoilt_comes_again),

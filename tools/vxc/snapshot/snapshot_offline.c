@@ -247,7 +247,7 @@ static int open_state(struct work *w)
     }
     rv = copy_state(w);
     if (rv == 0) {
-        rv = vxc_verify_descriptor(w->scratch.fd, "data.mdb", &report, &w->err);
+        rv = vxc_verify_descriptor(w->scratch.fd, "data.mdb", NULL, &report, &w->err);
         rv = rv == 0 ? 0 : do_without_state(w, rv);
     }
     if (rv == VXC_ENOTFOUND) {
