@@ -49,6 +49,14 @@ static bool samples_row(struct vxc_fsm *fsm)
     return s->rows++ % SAMPLE_INTERVAL == 0 || s->rows <= s->cold_until;
 }
 
+bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm)
+{
+    const bool skips = fsm->sampling.rows % SAMPLE_INTERVAL != 0 && !vxc_fsm_is_cold(fsm);
+
+    fsm->sampling.rows += skips;
+    return skips;
+}
+
 /* ---- steps ---- */
 
 static bool is_enabled(const struct vxc_fsm *fsm)

@@ -25,7 +25,10 @@ struct vxc_prefetch {
 /* One step; true if it was the last. A multimap's query counts as a read of all its pages. */
 bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_prefetch *progress);
-/* The same for the rows that expire at the start of the next log entry. */
+/* True if the next command on a single row is outside the sample. It then counts as prefetched, so
+ * the caller need not build it. */
+bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm);
+/* One step for the rows that expire at the start of the next log entry. */
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
 
 /* Continues the search of a MULTIMAP_CONTAINS_VALUE query. True if the rest may still be too long

@@ -1,8 +1,8 @@
 /* Connections whose requests read the state from the disk.
  *
  * Such a read blocks the event loop. A connection that has stalled it for VXC_STALL_US_PER_STEP is
- * paused, and each turn resumes the one that has waited longest. Connections that use only cached
- * rows are never in that queue.
+ * paused, and each turn resumes the one that has waited longest. A connection that uses only cached
+ * rows is in that queue only between the steps of a long range.
  *
  * The rows of a write are prefetched before it is proposed. Its own connection then waits for the
  * disk, instead of all later writes in the Raft log. */

@@ -633,7 +633,6 @@ int vxc_reply_transaction(const struct vxc_pending *request, const struct vxc_re
 
 /* ---- legacy.c: kinds 1–74 ---- */
 
-struct vxc_command vxc_legacy_command(const struct vxc_message *m);
 void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                         const struct vxc_message *message);
 void vxc_legacy_join(struct vxc_pending *request, struct vxc_slice node_id);

@@ -17,17 +17,12 @@
 
 enum { SECRET_SIZE = 16 };
 
-struct vxc_command vxc_legacy_command(const struct vxc_message *m)
+static struct vxc_command command_of(const struct vxc_message *m)
 {
     struct vxc_command command;
     const char *text;
 
     vxc_check(vxc_route(m, NULL, &command, &text) == 0); /* these kinds have nothing to validate */
-    if (command.op == VXC_OP_MULTIMAP_SCAN) {
-        command.a = m->kind == VXC_KIND_LEGACY_ENTRIES ? VXC_SCAN_ENTRIES
-                    : m->kind == VXC_KIND_LEGACY_KEYS  ? VXC_SCAN_KEYS
-                                                       : VXC_SCAN_VALUES;
-    }
     return command;
 }
 
@@ -113,7 +108,7 @@ static void state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *s
 void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                         const struct vxc_message *m)
 {
-    struct vxc_command c = vxc_legacy_command(m);
+    struct vxc_command c = command_of(m);
     struct vxc_pending *r = vxc_pending_add(caller, frame);
 
     if (r == NULL) {
@@ -330,7 +325,7 @@ static void answer_whole(struct vxc_caller *caller, uint32_t request_id,
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
     struct vxc_buffer bytes = {0};
     struct vxc_buffer grouped = {0};
-    struct whole w = {.query = vxc_legacy_command(m), .pairs = m->kind == VXC_KIND_LEGACY_ENTRIES};
+    struct whole w = {.query = command_of(m), .pairs = m->kind == VXC_KIND_LEGACY_ENTRIES};
     struct vxc_list list;
     int rv;
 
@@ -428,7 +423,7 @@ static void answer_simple(struct vxc_caller *caller, uint32_t request_id,
                           const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
-    const struct vxc_command query = vxc_legacy_command(m);
+    const struct vxc_command query = command_of(m);
     struct vxc_result result;
 
     vxc_fsm_query(caller->gateway->options.fsm, &query, &result);

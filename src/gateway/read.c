@@ -59,14 +59,12 @@ static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
 {
     const char *ignored;
 
-    if (m->kind < VXC_KIND_ERROR_REPLY) {
-        *query = vxc_legacy_command(m);
-        return true;
-    }
     if (vxc_route(m, &caller->gateway->scratch, query, &ignored) != 0) {
         return false;
     }
-    query->namespace_id = vxc_caller_namespace(caller);
+    if (m->kind >= VXC_KIND_ERROR_REPLY) { /* legacy objects are in the default namespace */
+        query->namespace_id = vxc_caller_namespace(caller);
+    }
     return true;
 }
 
@@ -121,7 +119,8 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
         caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
     } else if (is_scan) {
         caller->scans++;
-    } else if (vxc_op_is_on_data(op) && query_of(caller, m, &query)) {
+    } else if (vxc_op_is_on_data(op) && !vxc_fsm_skip_prefetch(g->options.fsm) &&
+               query_of(caller, m, &query)) {
         (void)vxc_cold_prefetch(caller, &query, &progress); /* one item takes one step */
     }
 }

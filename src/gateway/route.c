@@ -266,7 +266,14 @@ int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vx
         c->flags = VXC_COMMAND_WANT_OLD;
         return 0;
     case VXC_KIND_SET_SCAN:
+    case VXC_KIND_LEGACY_KEYS:
         c->a = VXC_SCAN_KEYS;
+        return 0;
+    case VXC_KIND_LEGACY_VALUES:
+        c->a = VXC_SCAN_VALUES;
+        return 0;
+    case VXC_KIND_LEGACY_ENTRIES:
+        c->a = VXC_SCAN_ENTRIES;
         return 0;
     case VXC_KIND_MAP_SCAN:
         return c->a >= VXC_SCAN_KEYS && c->a <= VXC_SCAN_TIMED_ENTRIES
