@@ -1,4 +1,5 @@
-/* How long entries wait for one stage of the log: the local disk, the quorum or apply.
+/* How long entries wait for one stage of the log: the local disk, the quorum, apply or the state
+ * commit.
  *
  * Two entries are timed at a time, so the cost does not depend on the number of entries. */
 #ifndef VXC_CONSENSUS_DELAY_H
@@ -26,7 +27,7 @@ void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms);
 
 /* What a new entry can expect; 0 if none waits. */
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);
-/* The highest delay of the last one to two VXC_DELAY_PEAK_MS, unless the stage has recovered. */
+/* The highest delay of the last one to two VXC_DELAY_PEAK_MS, or since a noted recovery. */
 uint64_t vxc_delay_peak_ms(const struct vxc_delay *delay);
 
 #endif

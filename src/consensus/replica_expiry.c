@@ -217,7 +217,7 @@ uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms)
     return vxc_min_u64(wait_ms, e->refill_ms != 0 ? e->refill_ms - now_ms : RETRY_MS);
 }
 
-uint8_t vxc_replica_entry_flags(struct vxc_replica *replica)
+uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
 
@@ -230,11 +230,10 @@ uint8_t vxc_replica_entry_flags(struct vxc_replica *replica)
         !VXC_PLANTED(expiry_stalls_every_entry)) {
         return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
     }
-    replica->expiry.expiring_index = vxc_engine_last_index(replica->engine) + 1;
-    const bool defers =
-        replica->expiry.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm);
+    uint8_t flags = readable_rows(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0;
 
-    return (
-        uint8_t)((defers ? VXC_ENTRY_DEFERS_EXPIRY : 0) |
-                 (readable_rows(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0));
+    if (replica->expiry.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm)) {
+        flags |= VXC_ENTRY_DEFERS_EXPIRY;
+    }
+    return flags;
 }

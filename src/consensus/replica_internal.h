@@ -563,7 +563,7 @@ int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal 
 /* Counts expired rows; a primary also proposes their removal. Returns ms until the next call. */
 uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms);
 /* The flags of an entry that this node creates now. */
-uint8_t vxc_replica_entry_flags(struct vxc_replica *replica);
+uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
 
 /* ---- replica_time.c ---- */
 

@@ -42,13 +42,18 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
 /* Writes what the open entry holds, be it nothing, as the log's next entry. */
 static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
 {
-    vxc_entry_set_flags(&replica->proposals.open, vxc_replica_entry_flags(replica));
+    const uint8_t flags = vxc_replica_entry_flags(replica);
+
+    vxc_entry_set_flags(&replica->proposals.open, flags);
     const uint64_t count = replica->proposals.open_count;
     const struct vxc_slice payload =
         vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));
     const int rv = vxc_replica_submit_entry(replica, next, VXC_LOG_COMMAND, payload);
 
     if (rv == 0) {
+        if ((flags & VXC_ENTRY_HOLDS_EXPIRY) == 0) {
+            replica->expiry.expiring_index = next->index;
+        }
         replica->commands_total += count;
         vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);
         vxc_proposals_submitted(&replica->proposals, next->index, next->term);
