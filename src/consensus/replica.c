@@ -152,16 +152,15 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
 /* The engine's first event. What is applied stands for a snapshot in its eyes. */
 static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
 {
+    const uint64_t index = vxc_replica_begun_index(replica);
     struct vxc_log_base state = {
-        .index = replica->applied_index,
-        .term = replica->applied_index == 0
-                    ? 0
-                    : vxc_log_term(replica->options.log, replica->applied_index),
+        .index = index,
+        .term = index == 0 ? 0 : vxc_log_term(replica->options.log, index),
         .configuration_index = replica->freeze.configuration_index,
         .configuration = vxc_buffer_slice(&replica->freeze.configuration),
     };
 
-    if (replica->applied_index != 0 && state.term == 0) {
+    if (index != 0 && state.term == 0) {
         state.term = vxc_store_meta(replica->options.store)->applied_term;
     }
     return vxc_recovery_start(replica->engine, vxc_replica_now_ms(replica), replica->options.log,
@@ -173,7 +172,6 @@ void vxc_replica_restart_engine(struct vxc_replica *replica)
     struct vxc_error err = {0};
     int rv;
 
-    vxc_replica_finish_entry(replica); /* the new engine takes what is applied for committed */
     replica->restart_engine = false;
     replica->install_asked = false;
     vxc_engine_free(replica->engine);
@@ -533,8 +531,7 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
 
 uint64_t vxc_replica_ask_commit(struct vxc_replica *replica)
 {
-    /* Commands of a paused entry may be acknowledged already. */
-    const uint64_t index = replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
+    const uint64_t index = vxc_replica_begun_index(replica);
 
     vxc_freeze_want(&replica->freeze, index);
     return index;

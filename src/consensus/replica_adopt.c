@@ -38,7 +38,7 @@ void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *
 /* Entries up to here must stay. */
 static uint64_t committed_index(const struct vxc_replica *replica)
 {
-    const uint64_t applied = replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
+    const uint64_t applied = vxc_replica_begun_index(replica);
 
     return vxc_engine_installing(replica->engine)
                ? applied

@@ -210,6 +210,11 @@ static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
     }
 }
 
+uint64_t vxc_replica_begun_index(const struct vxc_replica *replica)
+{
+    return replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
+}
+
 void vxc_replica_finish_entry(struct vxc_replica *replica)
 {
     while (vxc_fsm_is_paused(replica->options.fsm)) {

@@ -499,6 +499,9 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
 /* Applies what is committed and durable; returns true when more is left than one turn should do. */
 bool vxc_replica_advance(struct vxc_replica *replica);
 
+/* The last entry that is applied or paused. It is committed, and its commands may be
+ * acknowledged. */
+uint64_t vxc_replica_begun_index(const struct vxc_replica *replica);
 /* Completes a paused entry without regard to the work limit. */
 void vxc_replica_finish_entry(struct vxc_replica *replica);
 

@@ -64,12 +64,12 @@ static void check_engine(const struct vxc_replica *replica)
     vxc_check(!replica->told || replica->role == role);
     vxc_check(!replica->told || replica->term == replica->vote.term);
 
-    vxc_check(replica->applied_index <= commit_index);
+    vxc_check(vxc_replica_begun_index(replica) <= commit_index);
     if (vxc_engine_installing(engine)) {
         vxc_check(role == VXC_ENGINE_FOLLOWER);
         return;
     }
-    vxc_check(vxc_engine_base_index(engine) <= replica->applied_index);
+    vxc_check(vxc_engine_base_index(engine) <= vxc_replica_begun_index(replica));
     vxc_check(commit_index <= vxc_engine_last_index(engine));
     vxc_check(vxc_engine_last_index(engine) == vxc_log_last_index(replica->options.log));
 }

@@ -1,6 +1,7 @@
 /* Members that are slow, full or unreachable for clients: who has the role, and what continues. */
 #include "cluster.h"
 #include "consensus/replica_internal.h"
+#include "lib/slow_reads.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -484,6 +485,55 @@ static void a_small_commit_does_not_hide_a_slow_one(void **state)
     assert_in_range(vxc_replica_report(replica(second)).commit_ms, 2000, 3000);
 }
 
+/* ---- uncached rows ---- */
+
+/* The member starts to apply an entry for which it needs about one turn per write. */
+static void delay_apply(uint64_t id, int writes)
+{
+    slow_down_reads(c.worlds[id].table);
+    for (int i = 0; i < writes; i++) {
+        write_async(1);
+    }
+    for (int i = 0; !vxc_fsm_is_paused(c.worlds[id].fsm); i++) {
+        assert_in_range(i, 0, TURNS_MAX);
+        cluster_turn(&c);
+    }
+}
+
+static void an_engine_restart_does_not_wait_for_a_paused_entry(void **state)
+{
+    (void)state;
+    put(&c, first, "before", "v");
+    turns(&c, SECOND);
+    delay_apply(second, SECOND);
+    const uint64_t paused = replica(second)->applied_index + 1;
+
+    vxc_replica_restart_engine(replica(second));
+    assert_true(vxc_fsm_is_paused(c.worlds[second].fsm));
+    assert_int_equal(vxc_engine_commit_index(replica(second)->engine), paused);
+    put(&c, first, "after", "v");
+    turns(&c, 3 * SECOND);
+    assert_true(replica(second)->applied_index > paused);
+}
+
+static void a_slow_commit_does_not_hand_over_to_members_that_apply_slowly(void **state)
+{
+    (void)state;
+    put(&c, first, "before", "v");
+    turns(&c, SECOND);
+    slow_down_reads(c.worlds[third].table);
+    delay_apply(second, 20 * SECOND);
+    delay_commit(first);
+    for (int i = 0; i < 100 && vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW) > 0; i++) {
+        write_async(20000);
+        turns(&c, 3);
+    }
+    turns(&c, 3 * SECOND);
+    assert_int_equal(replica(first)->role, VXC_ENGINE_LEADER);
+    assert_int_equal(replica(first)->term, first_term);
+    assert_int_equal(replica(first)->fitness.impairment, VXC_IMPAIRED_STATE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -496,6 +546,8 @@ int main(void)
         TEST(a_primary_with_a_slow_disk_hands_over),
         TEST(a_paced_commit_that_takes_too_long_is_reported),
         TEST(a_small_commit_does_not_hide_a_slow_one),
+        TEST(an_engine_restart_does_not_wait_for_a_paused_entry),
+        TEST(a_slow_commit_does_not_hand_over_to_members_that_apply_slowly),
         TEST(a_hung_primary_hands_over_to_members_that_have_just_recovered),
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
