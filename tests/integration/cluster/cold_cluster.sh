@@ -9,7 +9,7 @@
 # shellcheck source=../../lib/cgroup.sh
 . "$(dirname "$0")/../../lib/cgroup.sh"
 
-KEYS=80000 EXPIRING=3000 MEMORY_MIB=64
+KEYS=80000 EXPIRING=3000 VALUES=30000 MEMORY_MIB=64
 seconds=${COLD_SECONDS:-4}
 patient=(vxc -q --timeout "${hang_seconds}s")
 
@@ -54,6 +54,7 @@ beside_tenant() {
 members_begin 3 --election-timeout 5s
 members_elect
 fill_randomly $KEYS
+seq $VALUES | awk '{ printf "{\"key\":\"k\",\"value\":\"%0300d\"}\n", $1 }' | "${patient[@]}" multimap import wide -
 members_are_alike 'the filled state'
 # Each of these has a page of its own. They expire during the loads, which have evicted them by then.
 seq $EXPIRING | awk -v ttl=$((seconds * 7 + 15))000 '{ printf "{\"key\":\"%d\",\"value\":\"%03000d\",\"ttl_ms\":%d}\n", $1, 0, ttl }' |
@@ -83,6 +84,7 @@ beside_tenant export export_part
 beside_tenant transaction transaction
 beside_tenant import import
 beside_tenant expiry wait_until "$hang_seconds" all_have_expired
+beside_tenant remove_key "${patient[@]}" multimap remove-key wide k
 
 rm "$work/hold"
 check 'the lock was held throughout' wait $holder

@@ -3,6 +3,7 @@
 #include "lmdb_fixture.h"
 
 #include "base/machine.h"
+#include "storage/disk/disk.h"
 #include "storage/disk/prefetch.h"
 #include "storage/state/store_copy.h"
 
@@ -237,6 +238,30 @@ static void scattered_pages_beyond_memory_cause_few_useless_reads(void **state)
     expect_fast_verification();
 }
 
+static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
+{
+    enum { SIZE = 16 * VXC_MIB, KEPT = 4 * VXC_MIB };
+    static uint8_t chunk[VXC_MIB];
+    struct rusage now;
+
+    (void)state;
+    f.memory = 16 * KEPT;
+    commit_value(f.store, 0, SIZE);
+    evict();
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+
+    for (int pass = 0; pass < 2; pass++) {
+        assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
+        for (uint64_t at = 0; at < SIZE; at += sizeof chunk) {
+            assert_int_equal(pread(fd, chunk, sizeof chunk, (off_t)at), sizeof chunk);
+            vxc_disk_drop_behind(fd, at, at + sizeof chunk);
+        }
+    }
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    assert_true((now.ru_inblock - f.before.ru_inblock) * 512 >= SIZE - 2 * KEPT);
+    assert_int_equal(close(fd), 0);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -247,6 +272,7 @@ int main(void)
         CASE(sequential_pages_are_read_in_large_requests),
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
         CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
+        CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
