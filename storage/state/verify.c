@@ -33,6 +33,7 @@ struct balance {
 struct tally {
     struct balance *balance; /* NULL if rows arrive in key order */
     enum vxc_database db;    /* of the row before; VXC_DB_COUNT at the start */
+    const void *db_name;     /* all rows of a database pass its name at the same address */
     /* the object being walked */
     bool object_open;
     uint64_t object_id;
@@ -80,8 +81,7 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
     enum vxc_database db;
     int rv;
 
-    if (t->db != VXC_DB_COUNT &&
-        vxc_slice_equal(name, vxc_slice_of_string(vxc_database_name(t->db)))) {
+    if (t->db != VXC_DB_COUNT && name.data == t->db_name) {
         return 0;
     }
     rv = close_object(t, err);
@@ -93,6 +93,7 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
         return vxc_error_set(err, VXC_ECORRUPT, "unknown database name");
     }
     t->db = db;
+    t->db_name = name.data;
     return 0;
 }
 
@@ -101,7 +102,8 @@ static int compare_garbage(const void *a, const void *b)
     return memcmp(a, b, VXC_STORE_GARBAGE_KEY_SIZE);
 }
 
-static uint64_t weight_of(struct balance *b, enum vxc_database db, uint64_t id, uint64_t generation)
+static inline uint64_t weight_of(struct balance *b, enum vxc_database db, uint64_t id,
+                                 uint64_t generation)
 {
     if (b->key[0] != db || vxc_load_be64(b->key + 1) != id ||
         vxc_load_be64(b->key + 9) != generation) {

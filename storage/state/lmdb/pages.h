@@ -64,7 +64,8 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
  * when its last pages were given out and taken back in one transaction: only a walk can tell. */
 bool vxc_pages_complete(const struct vxc_pages_meta *meta);
 
-/* Called for each row; a code other than 0 ends the walk and is prefixed with the page's offset. */
+/* Called for each row; a code other than 0 ends the walk and is prefixed with the page's offset.
+ * The name of a database stays at its address during the walk. */
 typedef int (*vxc_pages_row_cb)(void *data, struct vxc_slice database, struct vxc_slice key,
                                 struct vxc_slice value, struct vxc_error *err);
 
