@@ -532,7 +532,7 @@ static void *unpack_and_walk(void *data)
         (void)unlink(f->part); /* here: the loop cannot spare the time that a large file takes */
     }
     if (f->part_fd >= 0) {
-        vxc_disk_release(f->part_fd);
+        vxc_disk_release(f->part_fd, NULL);
     }
     atomic_store(&f->finished, true);
     return NULL;

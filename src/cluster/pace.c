@@ -15,7 +15,7 @@ enum {
 
 void vxc_pace_init(struct vxc_pace *pace)
 {
-    pace->ended = false;
+    pace->ended = pace->is_written = false;
     pace->first_file_bytes = pace->cpu_ns = pace->faults = pace->used_stalls = 0;
     atomic_store(&pace->pauses, false);
 }
@@ -35,14 +35,16 @@ void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load 
     if (pace->first_file_bytes == 0) {
         pace->first_file_bytes = store->file_bytes;
         pace->growth_bytes_max = vxc_min_u64(store->live_bytes / 2, disk_free_bytes / 4);
-        pace->cold_growth_bytes_max = vxc_min_u64(2 * store->live_bytes, disk_free_bytes / 4);
-    } else if (store->file_bytes > pace->first_file_bytes + pace->growth_bytes_max ||
-               log_bytes > pace->growth_bytes_max || store->no_space) {
+        pace->log_bytes_max = vxc_min_u64(2 * store->live_bytes, disk_free_bytes / 4);
+    } else if (log_bytes > pace->log_bytes_max || store->no_space) {
         vxc_pace_end(pace);
+    } else if (!pace->is_written &&
+               store->file_bytes > pace->first_file_bytes + pace->growth_bytes_max) {
+        atomic_store(&pace->pauses, false);
     } else {
         const bool is_cold = load.stalled_us - pace->load.stalled_us >= ms * STALLED_US_PER_MS_MIN;
 
-        pace->growth_bytes_max = is_cold ? pace->cold_growth_bytes_max : pace->growth_bytes_max;
+        pace->growth_bytes_max = is_cold ? pace->log_bytes_max : pace->growth_bytes_max;
         atomic_store(&pace->shares_reads, is_cold);
         atomic_store(&pace->pauses,
                      (load.work - pace->load.work) * 1000 >= ms * VXC_PACE_BUSY_WORK_PER_S);
@@ -50,6 +52,11 @@ void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load 
     atomic_store(&pace->stalls, load.stalls);
     pace->looked_ms = now_ms;
     pace->load = load;
+}
+
+void vxc_pace_note_written(struct vxc_pace *pace)
+{
+    pace->is_written = true;
 }
 
 void vxc_pace_end(struct vxc_pace *pace)

@@ -6,10 +6,10 @@
  * the snapshot at a fixed rate. While requests mostly wait for the disk, the thread also gets only
  * a fifth of the reads.
  *
- * LMDB cannot reuse pages while a snapshot is written, and the Raft log is held for a member that
- * receives one. Pacing therefore ends when either has grown by half of the state or by a quarter
- * of the free disk space. A snapshot that shares the reads takes longer, and allows twice the
- * state. */
+ * LMDB cannot reuse pages while a snapshot is written. The rest is therefore written at full speed
+ * once the state file has grown by half of the state, or by twice the state if the thread shares
+ * the reads. The Raft log is held until the member has the snapshot, so all pacing ends when it
+ * reaches twice the state. Each limit is at most a quarter of the free disk space. */
 #ifndef VXC_CLUSTER_PACE_H
 #define VXC_CLUSTER_PACE_H
 
@@ -34,11 +34,11 @@ struct vxc_pace_load {
 };
 
 struct vxc_pace {
-    bool ended;
+    bool ended, is_written;
     uint64_t looked_ms;
     struct vxc_pace_load load;
     uint64_t first_file_bytes; /* 0 = not looked yet */
-    uint64_t growth_bytes_max, cold_growth_bytes_max;
+    uint64_t growth_bytes_max, log_bytes_max;
     atomic_bool pauses, shares_reads;
     _Atomic uint64_t stalls;
     /* Only the snapshot's thread uses these. */
@@ -52,6 +52,8 @@ bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
 void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
                    const struct vxc_store_stats *store, uint64_t log_bytes,
                    uint64_t disk_free_bytes);
+/* The file is complete, so the snapshot no longer makes the state file grow. */
+void vxc_pace_note_written(struct vxc_pace *pace);
 /* The rest of the snapshot runs at full speed. */
 void vxc_pace_end(struct vxc_pace *pace);
 

@@ -70,6 +70,7 @@ struct snapshot {
     pthread_t closer;
     bool closing; /* it was started and not joined */
     int closing_fd;
+    atomic_bool closes_slowly; /* it was paced, and nothing waits for its disk space */
     atomic_bool closed;
 };
 
@@ -204,7 +205,7 @@ static void *close_file(void *data)
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
     vxc_thread_stand_back();
-    vxc_disk_release(s->closing_fd);
+    vxc_disk_release(s->closing_fd, &s->closes_slowly);
     atomic_store(&s->closed, true);
     return NULL;
 }
@@ -212,6 +213,7 @@ static void *close_file(void *data)
 static void join_closer(struct snapshot *s)
 {
     if (s->closing) {
+        atomic_store(&s->closes_slowly, false);
         (void)pthread_join(s->closer, NULL); /* fails for no thread of ours */
         s->closing = false;
     }
@@ -228,6 +230,7 @@ static void give_room_back(struct snapshot *s)
     s->closing_fd = s->fd;
     s->fd = -1;
     atomic_store(&s->closed, false);
+    atomic_store(&s->closes_slowly, atomic_load(&s->pace.pauses));
     s->closing = vxc_thread_create(&s->closer, close_file, s) == 0;
     if (!s->closing) {
         (void)close(s->closing_fd); /* only read from */
@@ -239,6 +242,7 @@ static bool is_room_back(struct vxc_snapshots *all)
 {
     for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
         if (s->closing && !atomic_load(&s->closed)) {
+            atomic_store(&s->closes_slowly, false);
             return false;
         }
         join_closer(s);
@@ -268,6 +272,7 @@ static void take_file(struct snapshot *s)
                                 strerror(errno));
     } else {
         s->state = READY;
+        vxc_pace_note_written(&s->pace);
         s->asked_ms = s->ready_ms = now_ms(s->all);
         tell(s, VXC_LOGGED_SNAPSHOT_READY);
     }

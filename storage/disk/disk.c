@@ -17,6 +17,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <time.h>
 #include <unistd.h>
 
 /* File systems that linux/magic.h does not know. */
@@ -30,6 +31,7 @@ enum {
         256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
     TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* written at once, they delay the log only briefly */
+    RELEASE_PAUSE_NS_MAX = 100000000,    /* a stopping node waits for it */
     RELEASE_BYTES = 8 * VXC_MIB,         /* are discarded in a few milliseconds */
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
@@ -164,13 +166,30 @@ void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
     }
 }
 
-void vxc_disk_release(int fd)
+static uint64_t monotonic_ns(void)
+{
+    struct timespec time;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &time); /* cannot fail for this clock */
+    return (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
+}
+
+void vxc_disk_release(int fd, const atomic_bool *is_paced)
 {
     struct stat status;
     off_t size = fstat(fd, &status) == 0 && status.st_nlink == 0 ? status.st_size : 0;
 
-    while (size > RELEASE_BYTES && ftruncate(fd, size - RELEASE_BYTES) == 0) {
-        size -= RELEASE_BYTES;
+    for (; size > RELEASE_BYTES; size -= RELEASE_BYTES) {
+        const uint64_t begun_ns = monotonic_ns();
+
+        if (ftruncate(fd, size - RELEASE_BYTES) != 0) {
+            break;
+        }
+        if (is_paced != NULL && atomic_load(is_paced)) {
+            const uint64_t ns = vxc_min_u64(3 * (monotonic_ns() - begun_ns), RELEASE_PAUSE_NS_MAX);
+
+            (void)nanosleep(&(struct timespec){.tv_nsec = (long)ns}, NULL); /* may be shorter */
+        }
     }
     (void)close(fd); /* frees the rest */
 }

@@ -9,6 +9,7 @@
 #ifndef VXC_STORAGE_DISK_DISK_H
 #define VXC_STORAGE_DISK_DISK_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -30,8 +31,9 @@ void vxc_disk_begin_flush(int fd, uint64_t offset, size_t size);
 int vxc_disk_empty(int fd);
 
 /* Closes a writable file that nobody else needs. If it has been deleted, frees its blocks in steps:
- * a file system that discards them all at once blocks the disk for up to a second per gigabyte. */
-void vxc_disk_release(int fd);
+ * a file system that discards them all at once blocks the disk for up to a second per gigabyte.
+ * While `*is_paced`, the steps take a quarter of the time. That pointer may be NULL. */
+void vxc_disk_release(int fd, const atomic_bool *is_paced);
 
 /* Writing a large file out while it grows, in small steps: the flush that is to come finds little
  * left, and at no time has the disk more than two steps of it before it gets to somebody's log. */

@@ -1,13 +1,17 @@
 /* When a snapshot pauses for clients. */
 #include "cluster/pace.h"
 
+#include "storage/disk/disk.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 
 #include <cmocka.h>
 
+#include <sys/mman.h>
 #include <time.h>
+#include <unistd.h>
 
 __typeof__(nanosleep) __wrap_nanosleep;
 uint64_t __wrap_vxc_stall_faults(void);
@@ -65,7 +69,7 @@ static void it_pauses_only_while_the_node_is_busy(void **state)
     assert_false(pauses_after(BUSY, PLENTY));
 }
 
-static void growth_of_the_state_file_ends_the_pauses(void **state)
+static void growth_of_the_state_file_hurries_only_the_writing(void **state)
 {
     static const struct {
         uint64_t disk_free, growth;
@@ -79,6 +83,8 @@ static void growth_of_the_state_file_ends_the_pauses(void **state)
         store.file_bytes++;
         assert_false(pauses_after(BUSY, cases[i].disk_free));
         assert_false(pauses_after(BUSY, PLENTY));
+        vxc_pace_note_written(&pace);
+        assert_true(pauses_after(BUSY, PLENTY));
     }
 }
 
@@ -87,7 +93,7 @@ static void growth_of_the_held_log_ends_the_pauses(void **state)
     (void)state;
     begin(PLENTY);
     store.file_bytes += 1000;
-    log_bytes = 1000;
+    log_bytes = 2 * store.live_bytes;
     assert_true(pauses_after(BUSY, PLENTY));
     log_bytes++;
     assert_false(pauses_after(BUSY, PLENTY));
@@ -124,14 +130,33 @@ static void it_leaves_most_reads_to_requests_that_wait_for_the_disk(void **state
     assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS));
 }
 
+static int pauses_of_release(bool is_paced)
+{
+    const atomic_bool flag = is_paced;
+    const int fd = memfd_create("snapshot", MFD_CLOEXEC);
+
+    assert_int_equal(ftruncate(fd, 32 << 20), 0);
+    sleeps = 0;
+    vxc_disk_release(fd, &flag);
+    return sleeps;
+}
+
+static void a_paced_file_is_freed_with_pauses(void **state)
+{
+    (void)state;
+    assert_int_equal(pauses_of_release(true), 3);
+    assert_int_equal(pauses_of_release(false), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
         cmocka_unit_test(it_leaves_most_reads_to_requests_that_wait_for_the_disk),
-        cmocka_unit_test(growth_of_the_state_file_ends_the_pauses),
+        cmocka_unit_test(growth_of_the_state_file_hurries_only_the_writing),
         cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),
         cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
+        cmocka_unit_test(a_paced_file_is_freed_with_pauses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
