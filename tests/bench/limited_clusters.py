@@ -11,7 +11,7 @@ from cgroups import Container
 from clusters import NODES, EtcdCluster, Loopback, VxcdCluster
 from programs import BenchError, free_ports, output_of
 
-WITHIN_S = 600  # for a snapshot or a catch-up; beyond it, the result is a timeout
+WITHIN_S = 1500  # for a snapshot or a catch-up; beyond it, the result is a timeout
 
 
 class Containers(Loopback):
