@@ -78,6 +78,8 @@ import javax.net.ssl.SSLContext;
  *     removes it; 100 to 3600000</td></tr>
  * <tr><td>{@code closeGraceMs}</td><td>500</td><td>the shorter timeout after this node's connection closes, for example
  *     because it was killed; 0 means the session timeout</td></tr>
+ * <tr><td>{@code closeGraceForLocks}</td><td>false</td><td>apply the grace period, of at least 3 s, also while this
+ *     node holds a lock or leadership; by default, it then keeps the whole session timeout</td></tr>
  * <tr><td>{@code drainMs}</td><td>0</td><td>how long this node's consumers keep running when Vert.x closes, after other
  *     nodes have been told to stop sending to them; 0 disables draining</td></tr>
  * <tr><td>{@code timeoutMs}</td><td>5000</td><td>the timeout of a call</td></tr>
@@ -87,6 +89,8 @@ import javax.net.ssl.SSLContext;
  *     {@code close} Vert.x</td></tr>
  * <tr><td>{@code nodeLeftWhenSuspended}</td><td>false</td><td>while the node is suspended, make the node list empty and
  *     report the other nodes to listeners as having left, as releases before 0.3.0 did</td></tr>
+ * <tr><td>{@code closeWatchesOnUndeploy}</td><td>false</td><td>close a watch of {@code SharedMap.watch} with any
+ *     verticle that opened it, as release 0.3.0 did; by default, only with a singleton verticle</td></tr>
  * <tr><td>{@code ephemeral}</td><td>[]</td><td>the maps, sets, multimaps and counters that are cleared when a newly
  *     started node joins an empty cluster: names, prefixes followed by {@code *}, or {@code *} for all</td></tr>
  * <tr><td>{@code clusterHost}</td><td>null</td><td>the host on which the event bus listens; by default, the local
@@ -212,6 +216,10 @@ public final class VxcConfig {
         if (given != null) {
             config.add("the given JsonObject", given);
         }
+        if (config.closeGraceForLocks() && config.closeGraceMs() == 0) {
+            throw ConfigException.ofKey("the configuration", "closeGraceForLocks",
+                    "it needs a grace period, which \"closeGraceMs\": 0 disables; remove one of the two settings");
+        }
         config.noteAttempt(ENDPOINTS_VARIABLE, ENVIRONMENT, environment);
         config.noteAttempt(ENDPOINTS_PROPERTY, SystemProperties.SOURCE, properties::get);
         config.chooseServer(serverOfFiles, environment);
@@ -297,6 +305,11 @@ public final class VxcConfig {
         return json.getLong("closeGraceMs");
     }
 
+    /** Whether the grace period also applies while the node holds a lock or leadership. */
+    public boolean closeGraceForLocks() {
+        return json.getBoolean("closeGraceForLocks");
+    }
+
     /** Returns how long the event bus is drained before Vert.x undeploys its verticles; 0 means not at all. */
     public long drainMs() {
         return json.getLong("drainMs");
@@ -318,6 +331,11 @@ public final class VxcConfig {
     /** Whether a suspended node reports an empty node list and the departure of the other nodes. */
     public boolean nodeLeftWhenSuspended() {
         return json.getBoolean("nodeLeftWhenSuspended");
+    }
+
+    /** Whether a watch of {@code SharedMap.watch} is closed with its verticle even if that is not a singleton. */
+    public boolean closeWatchesOnUndeploy() {
+        return json.getBoolean("closeWatchesOnUndeploy");
     }
 
     /** Returns the names of the ephemeral objects; one that ends in {@code *} is a prefix. */

@@ -66,8 +66,17 @@ public class SharedWatch {
         return open(new SharedWatch(node, handler), target);
     }
 
-    /** Completes when every later change will be delivered. */
+    /** Opens a watch that is closed with the calling verticle. */
     static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target) {
+        return open(watch, target, false);
+    }
+
+    /**
+     * Completes when every later change will be delivered.
+     *
+     * @param outlivesVerticle ignored in a singleton verticle, and with the setting {@code closeWatchesOnUndeploy}
+     */
+    static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target, boolean outlivesVerticle) {
         SharedWatch base = watch;
         CompletionStage<W> opened = Stages.of(() -> base.start(target.get())).handle((done, failure) -> {
             if (failure == null && !base.isClosed()) {

@@ -76,6 +76,8 @@ class VxcConfigTest {
         assertEquals("vertx", config.clientName());
         assertEquals(10_000, config.sessionTimeoutMs());
         assertEquals(500, config.closeGraceMs());
+        assertFalse(config.closeGraceForLocks());
+        assertFalse(config.closeWatchesOnUndeploy());
         assertEquals(0, config.drainMs());
         assertEquals(5000, config.timeoutMs());
         assertEquals(20_000, config.joinTimeoutMs());
@@ -199,6 +201,14 @@ class VxcConfigTest {
     }
 
     @Test
+    void closeGraceForLocksNeedsAGracePeriod() {
+        properties.put("vxc.closeGraceForLocks", "true");
+        assertTrue(load("{}").closeGraceForLocks());
+        assertEquals("closeGraceForLocks", refused(new JsonObject().put("closeGraceMs", 0)).key());
+        assertEquals(0, load("{\"closeGraceMs\":0,\"closeGraceForLocks\":false}").closeGraceMs());
+    }
+
+    @Test
     void nodeLeftWhenSuspendedIsABooleanThatIsOffByDefault() {
         assertFalse(load("{}").nodeLeftWhenSuspended());
         assertTrue(load("{\"nodeLeftWhenSuspended\":true}").nodeLeftWhenSuspended());
@@ -317,9 +327,9 @@ class VxcConfigTest {
         "binary                     | it belongs in the object \"server\"",
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
-                + "clientName, sessionTimeoutMs, closeGraceMs, drainMs, timeoutMs, joinTimeoutMs, onExpired, "
-                + "nodeLeftWhenSuspended, ephemeral, clusterHost, clusterPublicHost, serialization, server, nearCache, "
-                + "defaultTtlMs"})
+                + "clientName, sessionTimeoutMs, closeGraceMs, closeGraceForLocks, drainMs, timeoutMs, joinTimeoutMs, "
+                + "onExpired, nodeLeftWhenSuspended, closeWatchesOnUndeploy, ephemeral, clusterHost, "
+                + "clusterPublicHost, serialization, server, nearCache, defaultTtlMs"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));
         assertEquals("unknown key \"" + key + "\" in the given JsonObject: " + hint, e.getMessage());
