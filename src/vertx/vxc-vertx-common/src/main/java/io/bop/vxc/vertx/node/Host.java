@@ -19,5 +19,10 @@ public interface Host {
     /** See {@link ClusterNode#onUndeploy}. */
     Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release);
 
+    /** Returns a new context with the threading model and class loader of this one, but without a verticle. */
+    default Context detach(Context context) {
+        return context;
+    }
+
     Log log();
 }
