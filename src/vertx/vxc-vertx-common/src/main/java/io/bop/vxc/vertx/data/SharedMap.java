@@ -280,43 +280,45 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * Watches the map. After the future completes, the handler receives every change by any client, once and in order,
      * on the caller's context. A change by this node is delivered before its own future completes.
      *
-     * @return the watch, which is closed when the calling verticle is undeployed
+     * @return the watch. It outlives the calling verticle, unless that is part of a singleton or
+     *     {@code closeWatchesOnUndeploy} is set.
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
-        return open(() -> WatchTarget.map(name), MapChange::new, handler);
+        return open(() -> WatchTarget.map(name), MapChange::new, handler, true);
     }
 
     /** Watches one key, like {@link #watch(Handler)}. */
     public Future<MapWatch> watch(K key, Handler<MapChange<K, V>> handler) {
-        return open(() -> WatchTarget.map(name, newCall().encode(key)), MapChange::new, handler);
+        return open(() -> WatchTarget.map(name, newCall().encode(key)), MapChange::new, handler, true);
     }
 
     /**
      * Like {@link #watch(Handler)}, but distinguishes added entries from updated ones. It fails with EUNSUPPORTED until
-     * all servers run release 0.3.0 or later and the cluster has migrated to state format 5.
+     * all servers run release 0.3.0 or later and the cluster has migrated to state format 5. The watch is closed when
+     * the calling verticle is undeployed.
      *
      * @param oldValues whether changes carry the {@linkplain EntryChange#oldValue previous value}, which can double
      *     their size
      */
     public Future<MapWatch> watchEntries(boolean oldValues, Handler<EntryChange<K, V>> handler) {
-        return open(() -> WatchTarget.map(name).withChanges(oldValues), EntryChange::new, handler);
+        return open(() -> WatchTarget.map(name).withChanges(oldValues), EntryChange::new, handler, false);
     }
 
     /** Watches one key, like {@link #watchEntries(boolean, Handler)}. */
     public Future<MapWatch> watchEntries(K key, boolean oldValues, Handler<EntryChange<K, V>> handler) {
         return open(() -> WatchTarget.map(name, newCall().encode(key)).withChanges(oldValues), EntryChange::new,
-                handler);
+                handler, false);
     }
 
     private <C> Future<MapWatch> open(Supplier<WatchTarget> target, Function<Change<K, V>, C> present,
-            Handler<C> handler) {
+            Handler<C> handler, boolean outlivesVerticle) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();
         return SharedWatch.open(new MapWatch(node, event -> {
             // The near cache has its own watch, which may be notified later. A get in the handler must see the change.
             invalidate(event == null ? null : NearCache.changedKey(event));
             handler.handle(present.apply(new Change<>(event, contents, known)));
-        }), target);
+        }), target, outlivesVerticle);
     }
 
     // ---- calls ----
