@@ -25,13 +25,14 @@
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_LISTS = 1,     /* one row per address; events contain full lists */
-    VXC_FORMAT_DELTAS = 2,    /* one row per registration; events contain changes */
-    VXC_FORMAT_ACCESS = 3,    /* monitor grants, wildcard names, refused keys, tenant limits */
-    VXC_FORMAT_SITES = 4,     /* sites of members, failovers */
-    VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy ephemeral objects */
-    VXC_FORMAT_TOPOLOGY = 5,  /* the intended topology */
-    VXC_FORMAT_EXPIRY = 6,    /* expired entries are removed in the background */
+    VXC_FORMAT_LISTS = 1,        /* one row per address; events contain full lists */
+    VXC_FORMAT_DELTAS = 2,       /* one row per registration; events contain changes */
+    VXC_FORMAT_ACCESS = 3,       /* monitor grants, wildcard names, refused keys, tenant limits */
+    VXC_FORMAT_SITES = 4,        /* sites of members, failovers */
+    VXC_FORMAT_EPHEMERAL = 5,    /* NODE_JOIN can destroy ephemeral objects */
+    VXC_FORMAT_TOPOLOGY = 5,     /* the intended topology */
+    VXC_FORMAT_EXPIRY = 6,       /* expired entries are removed in the background */
+    VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
     VXC_FORMAT_LATEST = VXC_FORMAT_EXPIRY,
     VXC_FORMAT_LATEST_PEER_VERSION = 7, /* members that support it speak this peer protocol */
 };
@@ -39,6 +40,8 @@ enum {
 enum vxc_command_flags {
     VXC_COMMAND_WANT_OLD = 1, /* give the value that was there before */
     VXC_COMMAND_LEGACY = 2,   /* from a client of the kinds 1–74: queue position, node-owned */
+    VXC_COMMAND_WITHDRAW = 4, /* SESSION_EXPIRE removes only the registrations */
+    VXC_COMMAND_SPARE_HOLDER = 8, /* the same, but only if the session holds a lock */
 };
 
 enum vxc_scan_what {

@@ -177,6 +177,7 @@ struct vxc_session_view {
     struct vxc_slice user;    /* who opened it; size 0 before state format 3 */
     uint64_t locks_held, locks_waiting, registrations, watches;
     uint64_t opened_index;
+    uint64_t withdrawn_index; /* of the last withdrawal of its registrations; 0 = none */
 };
 /* 0 or VXC_ESESSION. */
 int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session, struct vxc_session_view *view);

@@ -446,6 +446,9 @@ void vxc_multimap_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
 /* The same for LOCK_CREATE and LOCK_DESTROY; number = bytes of quota that it would take. */
 void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                     struct vxc_result *before);
+/* Repeats the result of an acquire, and changes nothing. False: it neither holds nor waits. */
+bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result);
 /* For vxc_fsm_expect(): this counter will be looked up soon. */
 void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
 VXC_FSM_MODULE(lock)          /* also: vxc_lock_disown below */

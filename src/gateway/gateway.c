@@ -540,7 +540,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     struct vxc_gateway *g = data;
 
     if (r->session != 0) {
-        vxc_lease_on_result(g, r, result->code);
+        vxc_lease_on_result(g, r, result);
     }
     if (caller == NULL) {
         vxc_free(r);

@@ -34,9 +34,11 @@ enum {
     VXC_FEATURE_CLUSTER_ID = 128, /* the reply is repeated as an event when the cluster has an id */
     VXC_FEATURE_SESSION = 256,    /* a session request follows, so the primary must be ready */
     VXC_FEATURE_RESUME = 512,     /* that request is a resume */
-    VXC_FEATURES = VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID |
-                   VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
-                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_SHARED_LOCKS = 1024, /* confirmed only from VXC_FORMAT_SHARED_LOCKS on */
+    VXC_FEATURES = VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS |
+                   VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS |
+                   VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING |
+                   VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -51,6 +53,13 @@ static inline struct vxc_message vxc_message_of(uint16_t kind)
 
 struct vxc_caller;
 
+/* What a client wants to happen after it has closed its connection. */
+struct vxc_grace {
+    uint32_t expire_ms;   /* the grace period; 0 = none */
+    uint32_t withdraw_ms; /* until its registrations are removed; 0 = never */
+    bool spares_holder;   /* the grace period does not expire a session that holds a lock */
+};
+
 /* A session as its lease keeper sees it. Legacy sessions may have several callers, others one. */
 struct vxc_lease {
     uint64_t session;
@@ -62,11 +71,11 @@ struct vxc_lease {
     uint64_t stalled_ms; /* when its client last had a reason to reconnect; 0 = never */
     uint64_t serial_min; /* connections with a lower serial number are superseded */
     uint32_t timeout_ms;
-    uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
+    struct vxc_grace grace; /* each period is cleared once its command has been applied */
     bool legacy;
     bool skips_replay; /* the next resume gets a resync (backlog.c) */
     bool is_inherited; /* from an earlier primary, and not resumed since */
-    bool expiring;     /* the expiry is proposed */
+    bool expiring;     /* an expiry or a withdrawal is proposed */
     /* The last check of what it owns, which a client could otherwise repeat at will. */
     struct {
         char *user; /* owned; NULL = there is no valid result */
@@ -104,17 +113,17 @@ struct vxc_pending {
     uint64_t sequence; /* of the frame */
     uint32_t request_id;
     uint16_t kind;
-    uint8_t flags;           /* of the frame */
-    uint8_t state;           /* enum vxc_pending_state */
-    uint8_t stage;           /* of requests that take several commands: 0, 1, … */
-    int code;                /* REFUSED */
-    const char *text;        /* REFUSED; static, or the payload */
-    uint64_t round;          /* that the response awaits, by our count; 0 = none */
-    uint64_t arrived_us;     /* by the clock of the turn; */
-    uint64_t begun_us;       /* PROPOSED: since when, by the same */
-    uint32_t cost;           /* bytes counted against the in-flight bounds */
-    uint32_t close_grace_ms; /* of session_open and session_resume */
-    uint8_t *payload;        /* owned, or `small`; WAITING, READY, or what a later stage needs */
+    uint8_t flags;          /* of the frame, or of the command of an expiry */
+    uint8_t state;          /* enum vxc_pending_state */
+    uint8_t stage;          /* of requests that take several commands: 0, 1, … */
+    int code;               /* REFUSED */
+    const char *text;       /* REFUSED; static, or the payload */
+    uint64_t round;         /* that the response awaits, by our count; 0 = none */
+    uint64_t arrived_us;    /* by the clock of the turn; */
+    uint64_t begun_us;      /* PROPOSED: since when, by the same */
+    uint32_t cost;          /* bytes counted against the in-flight bounds */
+    struct vxc_grace grace; /* of session_open and session_resume */
+    uint8_t *payload;       /* owned, or `small`; WAITING, READY, or what a later stage needs */
     struct vxc_audit_record *audit; /* owned; NULL unless it has yet to be audited */
     uint32_t payload_size;
     uint32_t name_size;                    /* PROPOSED: of the object, for the log */
@@ -228,6 +237,7 @@ struct vxc_caller {
     bool has_announced;       /* a resume */
     bool is_dated;            /* its serial is final */
     bool lacks_cluster_id;    /* its last hello reply had none */
+    bool lacks_shared_locks;  /* its last hello reply withheld that feature */
     bool operates;            /* a guest that says that it is an operator */
     bool awaits_round;        /* a read waits for its round, or for a paused entry */
     bool leaving;             /* cut once nothing is owed … */
@@ -315,9 +325,10 @@ struct vxc_gateway {
     } backlog;
     struct {
         LIST_HEAD(, vxc_caller) callers;
-        uint32_t checksum;    /* of the members, as last sent */
-        bool owes_cluster_id; /* a caller may lack it */
-        uint64_t due_ms;      /* of the next check */
+        uint32_t checksum;      /* of the members, as last sent */
+        bool owes_cluster_id;   /* a caller may lack it */
+        bool owes_shared_locks; /* likewise */
+        uint64_t due_ms;        /* of the next check */
     } topology;
     struct {
         LIST_HEAD(, vxc_caller) callers;
@@ -646,8 +657,9 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
 
 void vxc_session_begin(struct vxc_pending *request, const struct vxc_message *message);
 bool vxc_gateway_has_cluster_id(const struct vxc_gateway *gateway);
-/* Repeats the hello reply as an event if the cluster has got its id since. */
-void vxc_session_announce_cluster_id(struct vxc_caller *caller);
+bool vxc_gateway_has_shared_locks(const struct vxc_gateway *gateway);
+/* Repeats the hello reply as an event if the cluster has got its id or a feature since. */
+void vxc_session_repeat_hello(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */
 void vxc_session_resumed(struct vxc_pending *request);
 /* Answers any request from kind 100 up; true when instead a next stage was proposed. */
@@ -730,7 +742,8 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller);
 void vxc_lease_detach(struct vxc_caller *caller);
 void vxc_lease_closed(struct vxc_caller *caller, int code); /* its connection is gone; detaches */
 /* Handles the result of a request whose `session` is set. */
-void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending *request, int code);
+void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending *request,
+                         const struct vxc_result *result);
 /* True if the client may have abandoned this connection and resumed the session on a newer one. */
 bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller);
 /* True if an earlier attempt of this request has been applied, or still can be. */

@@ -9,7 +9,8 @@
  *
  * A client may say that its session is to end soon after it has closed the connection, as the
  * system does for a process that was killed (close_grace_ms). Only this primary knows of it: a new
- * one waits for the whole timeout, until the session is resumed and says so again.
+ * one waits for the whole timeout, until the session is resumed and says so again. The same holds
+ * for the earlier withdrawal of its registrations, and for the exemption of a lock holder.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -134,9 +135,10 @@ bool vxc_lease_may_have_applied(const struct vxc_pending *r)
         return false;
     }
     return lease == NULL || lease->unsettled.count > 0 ||
-           vxc_fsm_is_retry(
-               r->caller->gateway->options.fsm,
-               &(struct vxc_command){.session = lease->session, .sequence = r->sequence});
+           vxc_fsm_is_retry(r->caller->gateway->options.fsm,
+                            &(struct vxc_command){.op = vxc_message_op(r->kind),
+                                                  .session = lease->session,
+                                                  .sequence = r->sequence});
 }
 
 /* A client that does not park connections closes one that seems silent, although it is alive. It
@@ -167,7 +169,8 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     }
     note_stall(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
-    if (lease->callers == NULL && code == VXC_ECLOSED && lease->close_grace_ms != 0) {
+    if (lease->callers == NULL && code == VXC_ECLOSED &&
+        (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0)) {
         lease->closed_ms = vxc_gateway_now_ms(g);
         g->leases_due_ms = 0;
     }
@@ -254,16 +257,14 @@ uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease)
     return vxc_max_u64(lease->heard_ms, lease->contact_ms);
 }
 
-/* When it has been silent, or closed, for too long. */
-static uint64_t lease_end_ms(const struct vxc_lease *lease)
+/* When a period that starts with the close of the connection ends; UINT64_MAX = never. */
+static uint64_t after_close_ms(const struct vxc_lease *lease, uint32_t period_ms)
 {
-    uint64_t silent_ms = vxc_lease_contact_ms(lease) + lease->timeout_ms;
-    uint64_t closed_ms = lease->closed_ms + lease->close_grace_ms;
-
-    if (lease->stalled_ms != 0) {
-        closed_ms = vxc_max_u64(closed_ms, lease->stalled_ms + VXC_LEASE_RECONNECT_MS);
+    if (lease->closed_ms == 0 || period_ms == 0) {
+        return UINT64_MAX;
     }
-    return lease->closed_ms != 0 && closed_ms < silent_ms ? closed_ms : silent_ms;
+    return vxc_max_u64(lease->closed_ms + period_ms,
+                       lease->stalled_ms != 0 ? lease->stalled_ms + VXC_LEASE_RECONNECT_MS : 0);
 }
 
 /* While other inherited sessions are being resumed, its client may be in the queue of handshakes.
@@ -287,9 +288,10 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
 }
 
 /* After a failure, the next check of the leases retries. */
-static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease)
+static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8_t flags)
 {
-    const struct vxc_command expire = {.op = VXC_OP_SESSION_EXPIRE, .a = (int64_t)lease->session};
+    const struct vxc_command expire = {
+        .op = VXC_OP_SESSION_EXPIRE, .flags = flags, .a = (int64_t)lease->session};
     struct vxc_pending *r = vxc_calloc(1, sizeof *r);
 
     if (r == NULL || vxc_replica_propose(g->options.replica, &expire, &r->proposal) != 0) {
@@ -297,11 +299,26 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease)
         return;
     }
     r->session = lease->session;
-    g->stats.sessions_silent_total++;
+    r->flags = flags;
+    g->stats.sessions_silent_total += flags == 0;
     set_expiring(lease, true);
 }
 
-void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r, int code)
+/* The session still exists: it was spared, or the command did not reach the log. */
+static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, uint8_t flags, int code)
+{
+    if (code == 0) {
+        lease->grace.withdraw_ms = 0;
+        if (flags == VXC_COMMAND_SPARE_HOLDER) {
+            lease->grace.expire_ms = 0;
+        }
+        g->leases_due_ms = 0;
+    }
+    set_expiring(lease, false);
+}
+
+void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
+                         const struct vxc_result *result)
 {
     struct vxc_lease *lease = vxc_lease_find(g, r->session);
 
@@ -309,9 +326,35 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r, int code)
     if (lease != NULL && r->caller != NULL) {
         vxc_check(lease->unsettled.count > 0);
         lease->unsettled.count--;
-    } else if (lease != NULL && code != VXC_EUNKNOWN) { /* the expiry did not reach the log */
-        set_expiring(lease, false);
+    } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
+        on_survival(g, lease, r->flags, result->code);
+    } else if (r->caller == NULL && r->flags == VXC_COMMAND_SPARE_HOLDER) {
+        g->stats.sessions_silent_total += result->found;
     }
+}
+
+/* Proposes what is due for a session. Otherwise returns the ms until something can be. */
+static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
+{
+    const struct vxc_grace grace = vxc_gateway_has_shared_locks(g)
+                                       ? lease->grace
+                                       : (struct vxc_grace){.expire_ms = lease->grace.expire_ms};
+    const uint64_t silent_ms =
+        vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms, postponed_ms(g, lease));
+    const uint64_t grace_ms = after_close_ms(lease, grace.expire_ms);
+    const uint64_t withdraw_ms = after_close_ms(lease, grace.withdraw_ms);
+
+    note_stall(lease, now_ms);
+    if (now_ms > silent_ms) {
+        propose_expiry(g, lease, 0);
+    } else if (now_ms > grace_ms) {
+        propose_expiry(g, lease, grace.spares_holder ? VXC_COMMAND_SPARE_HOLDER : 0);
+    } else if (now_ms > withdraw_ms) {
+        propose_expiry(g, lease, VXC_COMMAND_WITHDRAW);
+    } else {
+        return vxc_min_u64(silent_ms, vxc_min_u64(grace_ms, withdraw_ms)) - now_ms;
+    }
+    return UINT64_MAX;
 }
 
 /* Proposes the expiry of what was silent too long; returns ms until the next one can be due. */
@@ -323,16 +366,8 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
 
     HASH_ITER(by_session, g->leases, lease, other)
     {
-        uint64_t end_ms = vxc_max_u64(lease_end_ms(lease), postponed_ms(g, lease));
-
-        if (lease->expiring) {
-            continue;
-        }
-        note_stall(lease, now_ms);
-        if (now_ms > end_ms) {
-            propose_expiry(g, lease);
-        } else if (end_ms - now_ms < next_ms) {
-            next_ms = end_ms - now_ms;
+        if (!lease->expiring) {
+            next_ms = vxc_min_u64(next_ms, check_lease(g, lease, now_ms));
         }
     }
     return next_ms < LOOK_MS_MIN ? LOOK_MS_MIN : next_ms;

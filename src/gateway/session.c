@@ -17,6 +17,11 @@ bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
     return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
 }
 
+bool vxc_gateway_has_shared_locks(const struct vxc_gateway *g)
+{
+    return vxc_gateway_has_state(g) && vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_SHARED_LOCKS;
+}
+
 /* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
  * that is answered as the primary. A client resumes only after that reply, so it had not abandoned
  * the connection by then. A later hello may have been delayed together with the resume. */
@@ -72,13 +77,23 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_topology_subscribe(caller);
         g->topology.owes_cluster_id = true;
     }
+    caller->lacks_shared_locks =
+        !vxc_gateway_has_shared_locks(g) && (caller->features & VXC_FEATURE_SHARED_LOCKS) != 0;
+    if (caller->lacks_shared_locks) {
+        m.hello_reply.features -= VXC_FEATURE_SHARED_LOCKS;
+        g->topology.owes_shared_locks = true;
+    }
     vxc_reply_message(caller, request_id, flags, &m);
 }
 
-void vxc_session_announce_cluster_id(struct vxc_caller *caller)
+void vxc_session_repeat_hello(struct vxc_caller *caller)
 {
-    if (caller->lacks_cluster_id && vxc_gateway_has_cluster_id(caller->gateway) &&
-        !VXC_PLANTED(cluster_id_not_announced)) {
+    const struct vxc_gateway *g = caller->gateway;
+
+    if ((caller->lacks_cluster_id && vxc_gateway_has_cluster_id(g) &&
+         !VXC_PLANTED(cluster_id_not_announced)) ||
+        (caller->lacks_shared_locks && vxc_gateway_has_shared_locks(g) &&
+         caller->epoch == g->epoch)) {
         answer_hello(caller, 0, VXC_FRAME_EVENT);
     }
 }
@@ -185,7 +200,8 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
     };
 
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
-    r->close_grace_ms = open->close_grace_ms;
+    r->grace =
+        (struct vxc_grace){open->close_grace_ms, open->withdraw_ms, open->locks_outlast_grace};
     vxc_pending_propose(r, &command);
 }
 
@@ -209,6 +225,8 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
     m.session_reply.timeout_ms = view->timeout_ms;
     m.session_reply.resumed = resumed;
     m.session_reply.resync = resync;
+    m.session_reply.withdrawn_index = view->withdrawn_index;
+    vxc_session_repeat_hello(caller);
     vxc_reply_message(caller, request_id, 0, &m);
 }
 
@@ -265,6 +283,12 @@ bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slic
            CRYPTO_memcmp(view->secret.data, secret.data, SECRET_SIZE) == 0;
 }
 
+static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
+{
+    return (struct vxc_grace){resume->close_grace_ms, resume->withdraw_ms,
+                              resume->locks_outlast_grace};
+}
+
 /* Who asks for his session lives. True: its expiry is not under way, nor will it be soon. */
 static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_resume *resume)
 {
@@ -272,7 +296,7 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
     struct vxc_lease *lease = vxc_lease_find(g, resume->session);
     struct vxc_session_view view;
 
-    if (lease == NULL || lease->expiring || lease->review.forbidden != NULL ||
+    if (lease == NULL || lease->review.forbidden != NULL ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
         !vxc_session_has_secret(&view, resume->secret) ||
         !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
@@ -281,22 +305,22 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
     if (!vxc_lease_supersedes(lease, caller)) {
         lease->heard_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
-        lease->close_grace_ms = resume->close_grace_ms;
+        lease->grace = grace_of(resume);
     }
-    return true;
+    return !lease->expiring;
 }
 
 /* Resume only reads the state, as soon as it is certain that nobody else is primary. An expiry that
  * is under way comes first: then a command that changes nothing takes a place in the log behind
- * it. */
+ * it. That is the expiry of no session, which a full disk admits too. */
 static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_resume *resume)
 {
-    struct vxc_command command = {.op = VXC_OP_NAMESPACE_ENSURE};
+    struct vxc_command command = {.op = VXC_OP_SESSION_EXPIRE};
     const bool is_alive = hear(r->caller, resume);
     uint8_t kept[8 + SECRET_SIZE + 8] = {0};
     int rv;
 
-    r->close_grace_ms = resume->close_grace_ms;
+    r->grace = grace_of(resume);
     if (resume->secret.size == SECRET_SIZE) {
         vxc_store_u64(kept, resume->session);
         memcpy(kept + 8, resume->secret.data, SECRET_SIZE);
@@ -452,7 +476,7 @@ void vxc_session_resumed(struct vxc_pending *r)
     }
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
     take_over(lease, caller);
-    lease->close_grace_ms = r->close_grace_ms;
+    lease->grace = r->grace;
     resync = resync && (lease->skips_replay || !may_replay(caller, lease, last_index) ||
                         vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
     if (resync) {
@@ -537,7 +561,7 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
             vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, NULL);
         } else {
             take_over(lease, caller);
-            lease->close_grace_ms = r->close_grace_ms;
+            lease->grace = r->grace;
             answer_session(caller, r->request_id, &view, false, false);
         }
     } else if (r->kind == VXC_KIND_SESSION_RESUME) {

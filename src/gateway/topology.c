@@ -1,4 +1,4 @@
-/* Sends the member list to clients when it changes, and the cluster id when there is one.
+/* Sends the member list to clients when it changes, and likewise the hello reply.
  *
  * A client that makes only blocking calls cannot poll while it is idle. The event waits in its
  * socket, so it still learns of a new site if this node is lost before the next call. */
@@ -14,6 +14,7 @@ void vxc_topology_subscribe(struct vxc_caller *caller)
         (caller->features & VXC_FEATURE_MEMBERS) != 0) {
         LIST_INSERT_HEAD(&caller->gateway->topology.callers, caller, of_topology);
         caller->follows_members = true;
+        caller->gateway->topology.owes_shared_locks |= caller->lacks_shared_locks;
     }
 }
 
@@ -55,6 +56,8 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     checksum = checksum_of_members(g);
     if (g->topology.owes_cluster_id && vxc_gateway_has_cluster_id(g)) {
         g->topology.owes_cluster_id = false;
+    } else if (g->topology.owes_shared_locks && vxc_gateway_has_shared_locks(g)) {
+        g->topology.owes_shared_locks = false;
     } else if (checksum == g->topology.checksum) {
         return;
     }
@@ -62,7 +65,7 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     for (struct vxc_caller *c = LIST_FIRST(&g->topology.callers); c != NULL; c = next) {
         next = LIST_NEXT(c, of_topology);
         if (!c->is_outdated && c->refusal == NULL) {
-            vxc_session_announce_cluster_id(c);
+            vxc_session_repeat_hello(c);
             vxc_membership_list(c, 0, VXC_FRAME_EVENT);
         }
     }

@@ -290,6 +290,29 @@ static bool reattach(struct vxc_fsm *fsm, const struct vxc_command *command,
     return true;
 }
 
+bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result)
+{
+    struct vxc_waiter waiter;
+    struct vxc_lock lock;
+
+    if (!vxc_lock_load(fsm, command->namespace_id, command->name, &lock) ||
+        vxc_lock_is_unusable(&lock, result)) {
+        return false;
+    }
+    if (lock.holder == command->session && lock.ticket == ticket_of(command)) {
+        result->found = true;
+        result->token = lock.token;
+    } else if (vxc_waiter_load(fsm, lock.id, ref_of(command), &waiter)) {
+        result->number = queue_position(fsm, &lock, &waiter);
+    } else {
+        return false;
+    }
+    result->index = fsm->index;
+    result->replayed = true;
+    return true;
+}
+
 static int check_limits(struct vxc_fsm *fsm, uint64_t session, const struct vxc_lock *lock,
                         const char **text)
 {

@@ -8,7 +8,9 @@
  *                   found = it was open already
  *   SESSION_CLOSE   session → found
  *   SESSION_EXPIRE  a session id, b guard → found; a guard other than 0 is a log index: a session
- *                   that had a remembered command carried out above it lives on (found = false)
+ *                   that had a remembered command carried out above it lives on (found = false).
+ *                   From format 6, the flags WITHDRAW and SPARE_HOLDER can restrict it to the
+ *                   session's registrations (found = false)
  *   SESSION_GET     a session id → found, value a session record
  *   SESSION_LIST    key cursor, b limits → value a list of session records, by id
  *
@@ -207,12 +209,21 @@ void vxc_sessions_free(struct vxc_fsm *fsm)
 
 /* ---- exactly once ---- */
 
+/* The floor may pass a queued acquire, whose retries are then answered from the lock's rows. */
+static bool is_passed_acquire(const struct vxc_fsm *fsm, const struct vxc_session *session,
+                              const struct vxc_command *command)
+{
+    return command->op == VXC_OP_LOCK_ACQUIRE && command->sequence <= session->replies.floor &&
+           fsm->format >= VXC_FORMAT_SHARED_LOCKS;
+}
+
 bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_session *session =
         command->sequence != 0 ? vxc_session_find(fsm, command->session) : NULL;
 
-    return session != NULL && vxc_reply_window_has(&session->replies, command->sequence);
+    return session != NULL && (vxc_reply_window_has(&session->replies, command->sequence) ||
+                               is_passed_acquire(fsm, session, command));
 }
 
 int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -230,6 +241,9 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
                                 result);
     if (session->replies.floor != floor) {
         vxc_session_replies_dirty(fsm, session);
+    }
+    if (is_passed_acquire(fsm, session, command) && vxc_lock_recall(fsm, command, result)) {
+        return 1;
     }
     /* Only this request can raise the floor. If later ones had filled the window while it awaited a
      * retry, it would be refused forever. */
@@ -433,6 +447,22 @@ static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
     end_session(fsm, session, VXC_EVENT_SESSION_CLOSED, result);
 }
 
+static bool is_spared(const struct vxc_fsm *fsm, const struct vxc_session *session, uint64_t flags)
+{
+    return fsm->format >= VXC_FORMAT_SHARED_LOCKS &&
+           ((flags & VXC_COMMAND_WITHDRAW) != 0 ||
+            ((flags & VXC_COMMAND_SPARE_HOLDER) != 0 && session->owned[VXC_OWNED_LOCK] > 0));
+}
+
+static void withdraw(struct vxc_fsm *fsm, struct vxc_session *session, struct vxc_result *result)
+{
+    if (session->registrations > 0) {
+        session->withdrawn_index = fsm->index;
+        vxc_session_lease_dirty(fsm, session);
+        vxc_session_release(fsm, session->id, 1u << VXC_OWNED_REGISTRATION, 0, result, NULL);
+    }
+}
+
 static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result)
 {
@@ -441,7 +471,11 @@ static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (session == NULL || (command->b != 0 && session->replies.heard_index > command->b)) {
         return;
     }
-    end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED, result);
+    if (is_spared(fsm, session, command->flags)) {
+        withdraw(fsm, session, result);
+    } else {
+        end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED, result);
+    }
 }
 
 void vxc_session_apply(struct vxc_fsm *fsm, const struct vxc_command *command,

@@ -28,6 +28,7 @@ struct vxc_session {
     uint64_t owned[VXC_OWNED_KINDS + 1]; /* by enum vxc_owned_kind */
     uint64_t registrations;
     uint64_t notified_index;
+    uint64_t withdrawn_index;
     uint64_t node_namespace;
     struct vxc_slice node_id;    /* owned; size 0 = no node entry */
     struct vxc_slice name;       /* owned */

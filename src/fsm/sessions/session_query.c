@@ -19,6 +19,7 @@ static void view_of(const struct vxc_session *session, struct vxc_session_view *
         .registrations = session->registrations,
         .watches = session->owned[VXC_OWNED_WATCH],
         .opened_index = session->opened_index,
+        .withdrawn_index = session->withdrawn_index,
     };
 }
 

@@ -1,10 +1,11 @@
 /* Rows of the sessions.
  *
  *   's' session(8)   lease: opened index u64 | namespace u64 | timeout ms u32 |
- *                    flags u8 (1 legacy, 2 has user) | secret (16) | owned counts, 5 × u64
+ *                    flags u8 (1 legacy, 2 user, 4 withdrawn) | secret (16) | owned counts, 5 × u64
  *                    (enum vxc_owned_kind) | registrations u64 | notified index u64 |
  *                    node namespace u64 | node id of its entry | client name |
- *                    node id of a legacy client | user, if flagged (u32 length + bytes each)
+ *                    node id of a legacy client | user, if flagged (u32 length + bytes each) |
+ *                    withdrawn index u64, if flagged
  *   'r' session(8)   reply window (session_reply.h)
  *   'o' session(8) kind(1) key
  *                    empty: it owns the row of that key
@@ -17,7 +18,7 @@
 
 #include "fsm/describe.h"
 
-enum { LEASE_LEGACY = 1, LEASE_USER = 2 };
+enum { LEASE_LEGACY = 1, LEASE_USER = 2, LEASE_WITHDRAWN = 4 };
 
 /* ---- keys and marks ---- */
 
@@ -63,7 +64,8 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     vxc_must(vxc_buffer_put_u64(out, session->namespace_id));
     vxc_must(vxc_buffer_put_u32(out, session->timeout_ms));
     vxc_must(vxc_buffer_put_u8(out, (session->legacy ? LEASE_LEGACY : 0) |
-                                        (session->user.size != 0 ? LEASE_USER : 0)));
+                                        (session->user.size != 0 ? LEASE_USER : 0) |
+                                        (session->withdrawn_index != 0 ? LEASE_WITHDRAWN : 0)));
     vxc_must(vxc_buffer_append(out, session->secret, VXC_SECRET_SIZE));
     for (int kind = 1; kind <= VXC_OWNED_KINDS; kind++) {
         vxc_must(vxc_buffer_put_u64(out, session->owned[kind]));
@@ -76,6 +78,9 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     vxc_must(vxc_buffer_put_bytes(out, legacy_node_id(session)));
     if (session->user.size != 0) {
         vxc_must(vxc_buffer_put_bytes(out, session->user));
+    }
+    if (session->withdrawn_index != 0) {
+        vxc_must(vxc_buffer_put_u64(out, session->withdrawn_index));
     }
 }
 
@@ -104,7 +109,10 @@ static int lease_decode(struct vxc_slice body, struct vxc_session *session,
     if ((flags & LEASE_USER) != 0) {
         session->user = vxc_reader_bytes(&reader);
     }
-    if (!vxc_reader_at_end(&reader) || flags > (LEASE_LEGACY | LEASE_USER)) {
+    if ((flags & LEASE_WITHDRAWN) != 0) {
+        session->withdrawn_index = vxc_reader_u64(&reader);
+    }
+    if (!vxc_reader_at_end(&reader) || flags > (LEASE_LEGACY | LEASE_USER | LEASE_WITHDRAWN)) {
         return VXC_ECORRUPT;
     }
     session->legacy = (flags & LEASE_LEGACY) != 0;
@@ -234,6 +242,9 @@ static int describe_lease(struct vxc_slice body, struct vxc_json *json)
     vxc_json_u64(json, "watches", session.owned[VXC_OWNED_WATCH]);
     if (session.user.size != 0) {
         vxc_json_bytes(json, "user", session.user);
+    }
+    if (session.withdrawn_index != 0) {
+        vxc_json_u64(json, "withdrawn_index", session.withdrawn_index);
     }
     return json->code;
 }

@@ -11,6 +11,7 @@ public final class ServerInfo {
     private final boolean deltaEvents;
     private final long epoch;
     private final String site;
+    private final boolean sharedLockSessions;
 
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary) {
         this(nodeId, clusterId, version, primary, false);
@@ -22,6 +23,12 @@ public final class ServerInfo {
 
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
             String site) {
+        this(nodeId, clusterId, version, primary, deltaEvents, epoch, site, false);
+    }
+
+    private ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
+            String site, boolean sharedLockSessions) {
+        this.sharedLockSessions = sharedLockSessions;
         this.epoch = epoch;
         this.site = site;
         this.nodeId = nodeId;
@@ -33,7 +40,12 @@ public final class ServerInfo {
 
     /** Returns a copy with the given role. */
     public ServerInfo as(boolean primary) {
-        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site);
+        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, sharedLockSessions);
+    }
+
+    /** Returns a copy with the given value of {@link #hasSharedLockSessions}. */
+    public ServerInfo withSharedLockSessions(boolean shared) {
+        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, shared);
     }
 
     public long nodeId() {
@@ -67,5 +79,13 @@ public final class ServerInfo {
     /** Whether the node announced the feature that {@link VxcOptions#deltaEvents} requests. */
     public boolean supportsDeltaEvents() {
         return deltaEvents;
+    }
+
+    /**
+     * Whether locks can share a session with other work, which needs state format 6: a queued acquire does not limit
+     * the session's writes, and locks can outlast its grace period.
+     */
+    public boolean hasSharedLockSessions() {
+        return sharedLockSessions;
     }
 }

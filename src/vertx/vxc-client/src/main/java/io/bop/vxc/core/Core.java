@@ -104,6 +104,17 @@ public final class Core {
         session.keepLostLocks = keep;
     }
 
+    /** Sets how long after a closed connection the server removes the session's registrations. 0 means never. */
+    public void setWithdrawMs(long ms) {
+        session.withdrawMs = ms;
+        tellGrace();
+    }
+
+    /** Sets whether the grace period spares a session that holds a lock. Call it before a session is opened. */
+    public void setLocksOutlastGrace(boolean outlast) {
+        session.locksOutlastGrace = outlast;
+    }
+
     /** Limits stale reads, starting with the next connection. 0 means no limit. */
     public void setMaxStalenessMs(long limitMs) {
         handshake.maxStalenessMs = limitMs;
@@ -235,6 +246,11 @@ public final class Core {
     /** Returns how long after such a close the application may rely on the session, or 0 if a close does not matter. */
     public long safeGraceMs() {
         return session.safeGraceMs();
+    }
+
+    /** Returns whether locks rely on the session timeout alone, whatever happens to the connection. Thread-safe. */
+    public boolean locksIgnoreClose() {
+        return session.locksIgnoreClose();
     }
 
     // ---- denied access ----
@@ -577,7 +593,7 @@ public final class Core {
         if (event && m.kind == Kind.PAGE_REPLY) {
             takeMembers(m);
         } else if (event && m.kind == Kind.HELLO_REPLY) {
-            takeClusterId(m, nowMs);
+            takeRepeatedHello(m, nowMs);
         } else if (m.kind == Kind.EVENT_RENEWAL) {
             if (isGreeted() && !search.isLeaving()) {
                 renewals.take(m, nowMs);
@@ -641,11 +657,18 @@ public final class Core {
         return search.redirected(primaryAddress());
     }
 
-    /** The node repeats its hello reply when the cluster gets its id. In other phases, a real reply will follow. */
-    private void takeClusterId(Message m, long nowMs) {
-        if (mayWrite()) {
+    /** The node repeats its hello reply when the cluster gets its id or a feature. */
+    private void takeRepeatedHello(Message m, long nowMs) {
+        if (phase == Phase.SESSION) {
+            search.greeted(server().withSharedLockSessions(Handshake.hasSharedLocks(m)), primaryAddress());
+        } else if (mayWrite()) { // otherwise a real reply will follow
+            boolean hadSharedLocks = server().hasSharedLockSessions();
             search.greeted(handshake.accept(m), m.text("primary_address"));
             askMembers(nowMs);
+            if (server().hasSharedLockSessions() != hadSharedLocks) {
+                session.servedBy(server());
+                listener.serverChanged(server());
+            }
         }
     }
 
@@ -704,12 +727,14 @@ public final class Core {
             return;
         }
         session.granted(m, server().epoch());
+        session.servedBy(server());
         session.renew(sessionRequest, nowMs);
         sessionRequest = null;
         denial.end();
         search.confirmPrimary();
         becomeReady(nowMs);
         session.completeOpening(null);
+        session.reportWithdrawal(m.number("withdrawn_index"));
     }
 
     private void takeReply(Frame frame, Message m, long nowMs) {

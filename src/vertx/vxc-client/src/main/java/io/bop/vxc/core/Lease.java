@@ -49,22 +49,22 @@ final class Lease {
         return timeoutMs - Math.max(timeoutMs / 10, Math.min(aheadMs, timeoutMs / 2));
     }
 
-    /**
-     * Returns how long the session is certain after a close, or 0 if a close makes no difference. A close often means
-     * that the primary has died, and its successor grants a full lease. So the grace period counts only for a client
-     * that has something exclusive: locks, or work for which it wants an advance warning.
-     */
-    long safeGraceMs(boolean withLocks) {
-        return aheadMs != 0 || withLocks ? safeMs(graceMs) : 0;
+    boolean warnsAhead() {
+        return aheadMs != 0;
+    }
+
+    /** Returns how long the session is certain after a close, or 0 if it has no grace period. */
+    long safeGraceMs() {
+        return safeMs(graceMs);
     }
 
     /** Returns when the session becomes doubtful. */
-    long endMs(long leaseMs, boolean withLocks) {
+    long endMs(long leaseMs, boolean closeCounts) {
         if (renewedMs == NEVER) {
             return NEVER;
         }
         long endMs = renewedMs + safeMs(leaseMs);
-        long afterCloseMs = safeGraceMs(withLocks);
+        long afterCloseMs = closeCounts ? safeGraceMs() : 0;
         return closedMs == NEVER || afterCloseMs == 0 ? endMs : Math.min(endMs, closedMs + afterCloseMs);
     }
 }

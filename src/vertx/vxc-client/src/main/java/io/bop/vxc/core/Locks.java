@@ -41,6 +41,10 @@ final class Locks {
         return usable.contains(token);
     }
 
+    boolean hasUsable() {
+        return !usable.isEmpty();
+    }
+
     void disable(long token) {
         usable.remove(token);
     }

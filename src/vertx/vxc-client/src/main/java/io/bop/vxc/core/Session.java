@@ -1,6 +1,7 @@
 package io.bop.vxc.core;
 
 import io.bop.vxc.Limits;
+import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
@@ -22,6 +23,9 @@ final class Session {
     private EventCursor cursor = new EventCursor();
 
     boolean keepLostLocks; // the application releases them
+    boolean locksOutlastGrace; // requested from the server
+    long withdrawMs; // how long its registrations outlive a closed connection; 0 = as long as it does
+    private volatile boolean locksIgnoreClose; // the server honors locksOutlastGrace
     private boolean wanted; // to be opened or resumed when connected
     private boolean lost; // the server no longer has it
     private boolean closing; // by the application, so its end is not a loss
@@ -34,6 +38,8 @@ final class Session {
     private long graceMs; // how long it outlives a closed connection; 0 = for its lease
     private long graceMsMin; // also for later sessions
     private long requestedGraceMs; // in the latest request
+    private long requestedWithdrawMs;
+    private long withdrawnIndex; // of the last withdrawal that was reported
     private long nextSequence = 1;
     private long closeSequence; // acquires below it precede a request to close the session
     private boolean usesLocks; // an acquire has been submitted
@@ -70,6 +76,7 @@ final class Session {
         id = 0;
         epoch = 0;
         closeSequence = 0;
+        withdrawnIndex = 0;
         usesLocks = false;
         wish = null;
         cleanups.clear();
@@ -81,9 +88,11 @@ final class Session {
     /** Returns the request that opens or resumes the session. On its own connection, it updates the grace period. */
     Message request() {
         requestedGraceMs = graceMs;
+        requestedWithdrawMs = withdrawMs;
         return id == 0
-                ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs)
-                : new Message(Kind.SESSION_RESUME, id, secret, cursor.resumeIndex(), graceMs);
+                ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs, withdrawMs, locksOutlastGrace)
+                : new Message(Kind.SESSION_RESUME, id, secret, cursor.resumeIndex(), graceMs, withdrawMs,
+                        locksOutlastGrace);
     }
 
     /** @throws VxcException EPROTO: the reply is invalid */
@@ -104,6 +113,21 @@ final class Session {
         graceAcknowledged();
         if (reply.truth("resync")) {
             listener.resync(reply.number("index"));
+        }
+    }
+
+    /**
+     * Adopts the features of the primary to which the session is attached. A hello alone proves nothing, because an
+     * unconditional expiry from before the migration may still be in flight.
+     */
+    void servedBy(ServerInfo server) {
+        locksIgnoreClose = locksOutlastGrace && server.hasSharedLockSessions();
+    }
+
+    void reportWithdrawal(long index) {
+        if (index > withdrawnIndex) {
+            withdrawnIndex = index;
+            listener.registrationsWithdrawn();
         }
     }
 
@@ -200,7 +224,7 @@ final class Session {
     /** Completes an acquire, unless the session may have expired since the lock was granted. */
     void deliverGrant(Pending p, Message reply, long nowMs) {
         if (p.sequence != 0 && isOpen()) {
-            if (doubtful || nowMs >= lease.endMs(leaseMs, true)) {
+            if (doubtful || nowMs >= lease.endMs(leaseMs, !locksIgnoreClose)) {
                 requests.confirmGrant(p, nowMs);
                 return;
             }
@@ -295,7 +319,7 @@ final class Session {
 
     /** Whether the server has yet to be sent the current grace period. */
     boolean hasNewGrace() {
-        return isOpen() && graceMs != requestedGraceMs;
+        return isOpen() && (graceMs != requestedGraceMs || withdrawMs != requestedWithdrawMs);
     }
 
     void graceAcknowledged() {
@@ -317,7 +341,7 @@ final class Session {
 
     private void renewFrom(long contactMs, long nowMs) {
         lease.renew(contactMs);
-        if (doubtful && nowMs < lease.endMs(leaseMs, false)) {
+        if (doubtful && nowMs < lease.endMs(leaseMs, closeCounts())) {
             doubtful = false;
             listener.sessionConfirmed(id);
         }
@@ -347,7 +371,23 @@ final class Session {
 
     /** Returns when the session becomes doubtful, or {@code Long.MAX_VALUE} if it already is or is not open. */
     long doubtMs() {
-        return isOpen() && !doubtful ? lease.endMs(leaseMs, !locks.isEmpty()) : Long.MAX_VALUE;
+        return isOpen() && !doubtful ? lease.endMs(leaseMs, closeCounts()) : Long.MAX_VALUE;
+    }
+
+    private boolean closeCounts() {
+        return closeMayCount(!locks.isEmpty()) && !(locksIgnoreClose && locks.hasUsable());
+    }
+
+    /**
+     * A close often means that the primary has died, and its successor grants a full lease. So the grace period counts
+     * only for a client that can lose something exclusive by it: locks, or work for which it wants an advance warning.
+     */
+    private boolean closeMayCount(boolean withLocks) {
+        return withLocks && !locksIgnoreClose || (locksOutlastGrace ? graceMsMin != 0 : lease.warnsAhead());
+    }
+
+    boolean locksIgnoreClose() {
+        return locksIgnoreClose;
     }
 
     /** Updates {@link #mayBeOver}. It must follow every change before the I/O thread sleeps. */
@@ -407,11 +447,11 @@ final class Session {
     }
 
     boolean hasGrace() {
-        return isOpen() && graceMs != 0;
+        return isOpen() && (graceMs != 0 || withdrawMs != 0);
     }
 
     long safeGraceMs() {
-        return isOpen() ? lease.safeGraceMs(usesLocks) : 0;
+        return isOpen() && closeMayCount(usesLocks) ? lease.safeGraceMs() : 0;
     }
 
     long renewedMs() {

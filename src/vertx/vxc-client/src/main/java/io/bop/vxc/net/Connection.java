@@ -647,6 +647,6 @@ public final class Connection {
 
     /** Returns whether the application may rely on the lock with this fencing token. Thread-safe. */
     public boolean holds(long token, long nowMs) {
-        return !parked.isCheckOverdue(nowMs) && core.holds(token, nowMs);
+        return (core.locksIgnoreClose() || !parked.isCheckOverdue(nowMs)) && core.holds(token, nowMs);
     }
 }

@@ -385,7 +385,7 @@ class CoreTest {
         Asked resume = peer.take(Kind.SESSION_RESUME);
         assertEquals(42, resume.message.number("session"));
         assertTrue(peer.asked.isEmpty(), "the session comes first");
-        peer.reply(resume, Kind.SESSION_REPLY, 12L, 42L, Peer.NONE, 9000L, true, false);
+        peer.reply(resume, Kind.SESSION_REPLY, 12L, 42L, Peer.NONE, 9000L, true, false, 0L);
         Asked a = peer.take(Kind.COUNTER_ADD);
         Asked b = peer.take(Kind.COUNTER_GET);
         Asked c = peer.take(Kind.COUNTER_ADD);
@@ -734,7 +734,7 @@ class CoreTest {
         peer.dataEvent(20, 1, 2);
         peer.dataEvent(20, 2, 1);
         peer.dataEvent(21, 0, 1);
-        peer.reply(resume, Kind.SESSION_REPLY, 21L, 42L, Peer.NONE, 9000L, true, false);
+        peer.reply(resume, Kind.SESSION_REPLY, 21L, 42L, Peer.NONE, 9000L, true, false, 0L);
         assertEquals(Arrays.asList("event 20.1.2", "event 20.2.1", "event 21.0.1", "connected 42"), peer.told);
     }
 
@@ -761,7 +761,7 @@ class CoreTest {
         peer.connect();
         peer.answerHello(true, "");
         peer.told.clear();
-        peer.reply(peer.take(Kind.SESSION_RESUME), Kind.SESSION_REPLY, 90L, 42L, Peer.NONE, 9000L, true, true);
+        peer.reply(peer.take(Kind.SESSION_RESUME), Kind.SESSION_REPLY, 90L, 42L, Peer.NONE, 9000L, true, true, 0L);
         peer.dataEvent(90, 3, 1); // what is read again has it
         peer.dataEvent(91, 0, 1);
         assertEquals(Arrays.asList("resync 90", "connected 42", "event 91.0.1"), peer.told);

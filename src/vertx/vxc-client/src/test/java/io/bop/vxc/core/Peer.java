@@ -236,7 +236,7 @@ final class Peer implements CoreListener {
         Asked session = asked.poll();
         assertNotNull(session, "a session was asked for");
         boolean resumed = session.kind() == Kind.SESSION_RESUME;
-        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), leaseMs, resumed, false);
+        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), leaseMs, resumed, false, 0L);
     }
 
     void number(Asked to, long index, long number) {

@@ -90,7 +90,7 @@ class ConnectionTest implements CoreListener {
             } else if (m.kind == Kind.SESSION_RESUME && attempts.size() - closed > connectionLimit) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.ELIMIT.code, 0L, bytes("")));
             } else if (m.kind == Kind.SESSION_OPEN || m.kind == Kind.SESSION_RESUME) {
-                send.accept(reply(frame, Kind.SESSION_REPLY, 1L, 42L, bytes("secret"), LEASE_MS, false, false));
+                send.accept(reply(frame, Kind.SESSION_REPLY, 1L, 42L, bytes("secret"), LEASE_MS, false, false, 0L));
             } else if (m.kind == Kind.LOCK_ACQUIRE) {
                 send.accept(reply(frame, Kind.LOCK_REPLY, 1L, true, TOKEN, 0L));
             } else if (m.kind == Kind.COUNTER_ADD) {

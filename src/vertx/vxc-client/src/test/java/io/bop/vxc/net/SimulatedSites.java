@@ -217,7 +217,7 @@ final class SimulatedSites {
             if (m.kind == Kind.SESSION_OPEN || m.kind == Kind.SESSION_RESUME) {
                 session = m.kind == Kind.SESSION_OPEN ? lastSession : m.number("session");
                 return !sessions.contains(session) ? error(VxcError.ESESSION, "ended by a failover")
-                        : new Message(Kind.SESSION_REPLY, 1L, session, NONE, 10_000L, false, false);
+                        : new Message(Kind.SESSION_REPLY, 1L, session, NONE, 10_000L, false, false, 0L);
             }
             if (frame.has(Frame.SEQUENCED) && !sessions.contains(session)) {
                 return error(VxcError.ESESSION, "no session");

@@ -132,7 +132,7 @@ public abstract class BadServers extends Scenario {
                 client.server().version().getBytes(StandardCharsets.UTF_8), true,
                 ("localhost:" + server.port).getBytes(StandardCharsets.UTF_8), 1L, new byte[0],
                 "(local)".getBytes(StandardCharsets.UTF_8), 1L, 1L, "default".getBytes(StandardCharsets.UTF_8), 1L);
-        Message session = new Message(Kind.SESSION_REPLY, 1L, 1L, new byte[16], 1L, false, false);
+        Message session = new Message(Kind.SESSION_REPLY, 1L, 1L, new byte[16], 1L, false, false, 0L);
         return 2 * Frame.HEADER_SIZE + hello.encode().length + session.encode().length;
     }
 
