@@ -207,7 +207,7 @@ final class ScenarioDriver {
                 peer.reply(request, Frame.RESPONSE | Frame.PONG, kind);
                 break;
             case SESSION_REPLY:
-                peer.reply(request, kind, INDEX, core.sessionId(), NONE, peer.leaseMs, true, false);
+                peer.reply(request, kind, INDEX, core.sessionId(), NONE, peer.leaseMs, true, false, 0L);
                 reply("member_list", "ok");
                 break;
             case LOCK_REPLY:
