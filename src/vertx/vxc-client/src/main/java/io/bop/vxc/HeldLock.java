@@ -6,15 +6,22 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** A granted lock. Thread-safe. */
 public final class HeldLock {
-    private final VxcLock lock;
+    final VxcLock lock;
+    final long session;
     private final long token;
+    private final VxcLock.OnDoubt onDoubt;
     private final CompletableFuture<String> lost = new CompletableFuture<>();
     private final AtomicReference<CompletionStage<Boolean>> release = new AtomicReference<>();
+    private final AtomicReference<String> unreportedDoubt = new AtomicReference<>(); // its reason, or null
+    private volatile boolean observed; // the holder can learn of a loss
     private volatile boolean over; // never reset
 
-    HeldLock(VxcLock lock, long token) {
+    HeldLock(VxcLock lock, long session, long token, VxcLock.OnDoubt onDoubt) {
         this.lock = lock;
+        this.session = session;
         this.token = token;
+        this.onDoubt = onDoubt;
+        observed = onDoubt != VxcLock.OnDoubt.RELEASE_IF_OBSERVED;
     }
 
     public String name() {
@@ -36,6 +43,7 @@ public final class HeldLock {
      * the lock was held can still finish after it is lost; only the fencing token protects against that.
      */
     public boolean isHeld() {
+        observe();
         if (over || lost.isDone()) {
             return false;
         }
@@ -49,6 +57,7 @@ public final class HeldLock {
 
     /** Returns a stage that completes with the reason if the {@linkplain #isHeld lock is lost} before its release. */
     public CompletionStage<String> lost() {
+        observe();
         return lost;
     }
 
@@ -59,6 +68,7 @@ public final class HeldLock {
      */
     public CompletionStage<Boolean> release() {
         disable();
+        lock.client.locks().releasing(this);
         CompletionStage<Boolean> before = release.get();
         if (before != null) {
             return before;
@@ -69,7 +79,7 @@ public final class HeldLock {
         }
         lock.release(token).whenComplete((held, failure) -> {
             if (failure == null) {
-                lock.client.letGo(token);
+                lock.client.locks().remove(this);
                 first.complete(held);
             } else {
                 notReleased(failure);
@@ -81,7 +91,7 @@ public final class HeldLock {
 
     private void notReleased(Throwable failure) {
         if (failure instanceof VxcException && ((VxcException) failure).error() == VxcError.ESESSION) {
-            lose(failure.getMessage()); // it went with its session
+            lost.complete(failure.getMessage()); // it went with its session
         } else {
             lock.client.discard(this);
             release.set(null);
@@ -92,7 +102,38 @@ public final class HeldLock {
         over = true;
     }
 
-    void lose(String reason) {
+    private void observe() {
+        observed = true;
+        String reason = unreportedDoubt.getAndSet(null);
+        if (reason != null) {
+            giveUp(reason);
+            lock.client.dispatch(() -> lock.client.locks().reportLoss(this, reason));
+        }
+    }
+
+    /** The session may have expired. Called on the executor. */
+    void doubt(String reason) {
+        unreportedDoubt.set(reason);
+        if ((observed || over) && unreportedDoubt.getAndSet(null) != null) {
+            giveUp(reason);
+            lock.client.locks().reportLoss(this, reason);
+        }
+    }
+
+    /** The release is submitted first, so that it precedes an acquire by a handler of the loss. */
+    private void giveUp(String reason) {
+        over = true;
+        if (onDoubt != VxcLock.OnDoubt.KEEP) {
+            lock.client.releaseInBackground(this);
+        }
         lost.complete(reason);
+    }
+
+    /** Called on the executor. */
+    void sessionEnded(String reason) {
+        lost.complete(reason);
+        if (unreportedDoubt.getAndSet(null) != null) {
+            lock.client.dispatch(() -> lock.client.locks().reportLoss(this, reason));
+        }
     }
 }

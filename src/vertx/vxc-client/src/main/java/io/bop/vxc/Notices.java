@@ -15,6 +15,7 @@ final class Notices implements CoreListener {
     @Override
     public void connected(ServerInfo server, long session) {
         client.server(server);
+        client.dispatch(() -> client.locks().connected(session));
         client.tell(listener -> listener.connected(session));
     }
 
@@ -46,8 +47,7 @@ final class Notices implements CoreListener {
 
     @Override
     public void lockLost(byte[] name, long token, String reason) {
-        client.dispatch(() -> client.lockLost(token, reason));
-        client.tell(listener -> listener.lockLost(Arguments.text(name), token, reason));
+        client.dispatch(() -> client.locks().doubtful(token, reason));
     }
 
     @Override

@@ -13,11 +13,9 @@ import io.bop.vxc.wire.Message;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -69,7 +67,7 @@ public final class VxcClient implements AutoCloseable {
     private final Connection connection;
     private final Loop loop;
     private final Watches watches = new Watches(); // used on the executor
-    private final Map<Long, HeldLock> heldLocks = new ConcurrentHashMap<>();
+    private final HeldLocks locks;
     private final Admission admission;
     private volatile ServerInfo server = ServerInfo.UNKNOWN;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -78,13 +76,14 @@ public final class VxcClient implements AutoCloseable {
     private VxcClient(VxcOptions options) throws IOException {
         this.options = options;
         mode = new CallMode(options.timeoutMs);
+        locks = new HeldLocks(options);
         dispatcher = new Dispatcher(options.executor);
         admission = new Admission(options.queueMax, this::start);
         Random random = new Random();
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
-        core.setKeepLostLocks(options.keepLostLocks);
+        core.setKeepLostLocks(true); // each HeldLock decides
         core.setMaxStalenessMs(options.maxStalenessMs);
         memory = options.memory == null ? new ClusterMemory() : options.memory;
         router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random, memory);
@@ -260,7 +259,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** Closes the session. Its locks, registrations, watches and node entry are removed when the stage completes. */
     public CompletionStage<Void> closeSession() {
-        heldLocks.values().forEach(HeldLock::disable);
+        locks.disableAll();
         return submit(new ClientCall<>(this, new Message(Kind.SESSION_CLOSE), mode, reply -> {
             sessionEnded("the session was closed");
             return null;
@@ -269,8 +268,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** On the executor. */
     void sessionEnded(String reason) {
-        heldLocks.values().forEach(lock -> lock.lose(reason));
-        heldLocks.clear();
+        locks.sessionEnded(reason);
         watches.lost(reason);
     }
 
@@ -315,7 +313,7 @@ public final class VxcClient implements AutoCloseable {
         if (!closing.compareAndSet(false, true)) {
             return ended;
         }
-        heldLocks.values().forEach(HeldLock::disable);
+        locks.disableAll();
         execute(nowMs -> {
             if (core.sessionId() == 0) {
                 loop.stop();
@@ -432,13 +430,16 @@ public final class VxcClient implements AutoCloseable {
 
     // ---- locks and notices ----
 
-    HeldLock hold(HeldLock lock) {
-        heldLocks.put(lock.token(), lock);
-        return lock;
+    /**
+     * Returns the id of the session if it has a lock on which the application may still rely, and otherwise 0. A write
+     * that is made meanwhile is never sent in a later session, where it could overwrite the next holder's data.
+     */
+    public long lockSession() {
+        return locks.session();
     }
 
-    void letGo(long token) {
-        heldLocks.remove(token);
+    HeldLocks locks() {
+        return locks;
     }
 
     boolean holds(long token) {
@@ -450,18 +451,16 @@ public final class VxcClient implements AutoCloseable {
         execute(nowMs -> core.giveUpLock(lock.token(), nowMs), () -> { });
     }
 
-    /** Releases the lock in the background, for as long as that takes. */
+    /** Releases a lock that the application does not use. */
     void discard(HeldLock lock) {
-        letGo(lock.token());
-        execute(nowMs -> core.discardLock(lock.token(), nowMs), () -> { });
+        locks.remove(lock);
+        releaseInBackground(lock);
     }
 
-    /** On the executor. */
-    void lockLost(long token, String reason) {
-        HeldLock lock = heldLocks.remove(token);
-        if (lock != null) {
-            lock.lose(reason);
-        }
+    /** Retries until the lock is released or its session has ended. */
+    void releaseInBackground(HeldLock held) {
+        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), () -> locks.remove(held), nowMs),
+                () -> { });
     }
 
     Watches watches() {

@@ -3,6 +3,7 @@ package io.bop.vxc;
 import io.bop.vxc.core.Call;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -14,6 +15,19 @@ import java.util.concurrent.CompletionStage;
 public final class VxcLock extends Handle<VxcLock> {
     /** Waits until the lock is granted or the session is lost. */
     public static final long FOREVER = -1;
+
+    /** What happens to a lock when its session is in doubt. This matters only if the session then recovers. */
+    public enum OnDoubt {
+        /** The lock is reported as lost, and released. */
+        RELEASE,
+        /**
+         * The same, but only once its holder has called {@link HeldLock#lost} or {@link HeldLock#isHeld}. A holder that
+         * cannot learn of a loss continues its work, so the lock must not pass to another.
+         */
+        RELEASE_IF_OBSERVED,
+        /** The lock is reported as lost, and stays held in the cluster until the application releases it. */
+        KEEP
+    }
 
     VxcLock(VxcClient client, byte[] name, CallMode mode) {
         super(client, name, mode);
@@ -33,6 +47,15 @@ public final class VxcLock extends Handle<VxcLock> {
      * @param waitMs how long to wait: 0 to try once, {@link #FOREVER} to wait indefinitely
      */
     public CompletionStage<Optional<HeldLock>> acquire(long waitMs) {
+        return acquire(waitMs, client.locks().defaultOnDoubt);
+    }
+
+    /**
+     * Acquires the lock with its own policy. The default is {@code KEEP} with {@link VxcOptions#keepLostLocks},
+     * otherwise {@code RELEASE} for a client that has a listener, and {@code RELEASE_IF_OBSERVED} for one without.
+     */
+    public CompletionStage<Optional<HeldLock>> acquire(long waitMs, OnDoubt onDoubt) {
+        Objects.requireNonNull(onDoubt, "onDoubt");
         if (waitMs < FOREVER) {
             throw new IllegalArgumentException("invalid lock wait time: " + waitMs + " ms");
         }
@@ -43,7 +66,7 @@ public final class VxcLock extends Handle<VxcLock> {
         }
         long limitMs = waitMs == FOREVER ? Call.FOREVER : Math.min(waitMs, Long.MAX_VALUE / 4) + mode.timeoutMs;
         return client.submit(new Acquire(message(Kind.LOCK_ACQUIRE, name, waitMs),
-                mode.withTimeout(limitMs).withStale(false)));
+                mode.withTimeout(limitMs).withStale(false), onDoubt));
     }
 
     /** Returns the holder and the waiters, or an empty result if there are none. */
@@ -62,8 +85,8 @@ public final class VxcLock extends Handle<VxcLock> {
     }
 
     private final class Acquire extends ClientCall<Optional<HeldLock>> {
-        Acquire(Message request, CallMode mode) {
-            super(VxcLock.this.client, request, mode, VxcLock.this::held);
+        Acquire(Message request, CallMode mode, OnDoubt onDoubt) {
+            super(VxcLock.this.client, request, mode, reply -> held(reply, onDoubt));
         }
 
         @Override
@@ -72,9 +95,8 @@ public final class VxcLock extends Handle<VxcLock> {
         }
     }
 
-    private Optional<HeldLock> held(Message reply) {
-        return reply.truth("acquired")
-                ? Optional.of(client.hold(new HeldLock(this, reply.number("token"))))
+    private Optional<HeldLock> held(Message reply, OnDoubt onDoubt) {
+        return reply.truth("acquired") ? Optional.of(client.locks().granted(this, reply.number("token"), onDoubt))
                 : Optional.empty();
     }
 }

@@ -14,6 +14,8 @@ import javax.net.ssl.SSLContext;
  * {@link VxcClient#create}, which copies it. Not thread-safe.
  */
 public final class VxcOptions {
+    static final ClientListener NO_LISTENER = new ClientListener() { };
+
     String endpoints;
     String namespace = "";
     String clientName = "vxc-client";
@@ -31,7 +33,7 @@ public final class VxcOptions {
     CredentialOptions credentials = new CredentialOptions();
     Resolver resolver = Resolver.system();
     Executor executor;
-    ClientListener listener = new ClientListener() { };
+    ClientListener listener = NO_LISTENER;
 
     /** @param endpoints a comma-separated list of "host:port"; one member is enough to discover the others */
     public VxcOptions(String endpoints) {
@@ -286,7 +288,8 @@ public final class VxcOptions {
     /**
      * Sets whether a {@linkplain HeldLock#lost lost} lock stays held in the cluster until the application releases it
      * or the session expires. If the session recovers, the next holder then waits until this one has stopped its work.
-     * Default: false, which releases a lost lock as soon as possible.
+     * Default: false, which releases a lost lock once the application can {@linkplain VxcLock.OnDoubt know of the
+     * loss}.
      */
     public VxcOptions keepLostLocks(boolean keep) {
         this.keepLostLocks = keep;

@@ -17,6 +17,8 @@ public abstract class Call {
     long timeoutMs;
     final boolean stale;
     private long sequence;
+    /** The only session in which a write may be sent, or 0 for any. Set it before the call is submitted. */
+    protected long session;
 
     /**
      * @param timeoutMs the timeout, counted from submission, or {@link #FOREVER}

@@ -438,7 +438,7 @@ public final class Core {
     public void submit(Call call, long nowMs) {
         boolean read = call.kind.isRepeatable();
         boolean writes = !read && !call.kind.has(Trait.MEMBERSHIP);
-        VxcException rejection = writes ? session.writeRejection() : null;
+        VxcException rejection = writes ? session.writeRejection(call) : null;
         if (rejection != null) {
             call.failed(isDenied() ? denial.reason() : rejection);
             return;
@@ -543,6 +543,14 @@ public final class Core {
     public void discardLock(long token, long nowMs) {
         session.discardLock(token);
         submitCleanups(nowMs);
+    }
+
+    /** The same for a lock that may have been kept after its loss. It has no effect in another session. */
+    public void discardLock(long sessionId, byte[] name, long token, Runnable released, long nowMs) {
+        if (sessionId == session.id()) {
+            session.discardLock(name, token, released);
+            submitCleanups(nowMs);
+        }
     }
 
     private void submitCleanups(long nowMs) {

@@ -181,8 +181,12 @@ final class Session {
 
     // ---- calls ----
 
-    /** Returns why writes fail immediately, or {@code null} if they do not. */
-    VxcException writeRejection() {
+    /** Returns why a write fails immediately, or {@code null} if it does not. */
+    VxcException writeRejection(Call call) {
+        if (call.session != 0 && call.session != id) {
+            return VxcException.failed(VxcError.ESESSION, "the write was not sent, because its session was lost with"
+                    + " all its locks: acquire them again before you retry");
+        }
         return !lost && !closing ? null : VxcException.failed(VxcError.ESESSION,
                 lost ? "the session was lost: open a new session" : "the session is being closed");
     }
@@ -257,6 +261,14 @@ final class Session {
         }
     }
 
+    /** The same for a lock that may already have been reported as lost. */
+    void discardLock(byte[] lock, long token, Runnable released) {
+        locks.take(token);
+        Cleanup release = new Cleanup(Kind.LOCK_RELEASE, lock, token);
+        release.released = released;
+        cleanups.add(release);
+    }
+
     /** Returns the next release or cancel to submit, or {@code null}. During a close they wait, in case it fails. */
     Call takeCleanup() {
         return isOpen() && !closing ? cleanups.poll() : null;
@@ -285,6 +297,8 @@ final class Session {
 
     /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
     private static final class Cleanup extends Call {
+        Runnable released = () -> { };
+
         Cleanup(Kind kind, byte[] lock, long tokenOrSequence) {
             super(new Message(kind, lock, tokenOrSequence), FOREVER, false);
         }
@@ -296,7 +310,7 @@ final class Session {
 
         @Override
         protected void done(Message reply) {
-            // The server has released the lock.
+            released.run();
         }
 
         @Override

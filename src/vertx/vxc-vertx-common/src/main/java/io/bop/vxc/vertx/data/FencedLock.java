@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.data;
 
 import io.bop.vxc.HeldLock;
+import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -18,11 +19,17 @@ import java.util.function.Consumer;
  * </pre>
  */
 public final class FencedLock implements Lock {
+    private final ClusterNode node; // null if the application has constructed the lock
     private final HeldLock held;
     private final Context context;
     private final Consumer<HeldLock> release;
 
     public FencedLock(HeldLock held, Context context, Consumer<HeldLock> release) {
+        this(null, held, context, release);
+    }
+
+    public FencedLock(ClusterNode node, HeldLock held, Context context, Consumer<HeldLock> release) {
+        this.node = node;
         this.held = held;
         this.context = context;
         this.release = release;

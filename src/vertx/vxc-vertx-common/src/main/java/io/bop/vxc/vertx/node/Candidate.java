@@ -126,7 +126,7 @@ public final class Candidate {
         }
         backoff.reset();
         obstacle = null;
-        Leadership term = new Leadership(node.vertx(), lock);
+        Leadership term = new Leadership(node, lock);
         leadership = term;
         starting = true;
         log.info("this node leads election " + name + " with fencing token " + lock.token());

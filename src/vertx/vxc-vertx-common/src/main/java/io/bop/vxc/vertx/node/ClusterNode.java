@@ -112,7 +112,7 @@ public final class ClusterNode {
     // the following on the dispatcher alone
     private volatile int attempt; // to come back
     private byte[] clusterId; // where the node last entered
-    private long sessionId; // in which it did
+    private volatile long sessionId; // in which it did
     private long epoch; // of that session
     private boolean doubtful; // the session may be over
     private String lossReason; // why it was lost during the join, or null
@@ -624,7 +624,8 @@ public final class ClusterNode {
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
         Context context = vertx.getOrCreateContext();
         return call(() -> activity.lockWait(locks.acquire(name, timeoutMs, null).thenApply(held ->
-                new FencedLock(held.orElseThrow(() -> new LockTimeoutException(name)), context, locks::release))));
+                new FencedLock(this, held.orElseThrow(() -> new LockTimeoutException(name)), context,
+                        locks::release))));
     }
 
     /** @param deploy runs on the caller's context each time that the node is elected */
@@ -649,6 +650,21 @@ public final class ClusterNode {
         return call(() -> sessions.retried(() -> call.apply(client)));
     }
 
+    /** The same if {@code session} is 0. Otherwise it must bind its writes to that session, and is not retried. */
+    public <T> CompletionStage<T> inSession(long session, Function<VxcClient, CompletionStage<T>> call) {
+        return session == 0 ? inSession(call) : call(() -> call.apply(client));
+    }
+
+    /** Returns the id of the session if the node holds a lock or a leadership, and otherwise 0. */
+    public long lockSession() {
+        return locks.holdsAny() ? sessionId : 0;
+    }
+
+    /** Returns whether the context belongs to a singleton verticle, or to a verticle that one has deployed. */
+    public boolean isInSingleton(Context context) {
+        return host.isInSingleton(context);
+    }
+
     /**
      * Calls {@code release} when the verticle of the context is undeployed or fails to start, or when Vert.x closes if
      * the context has no verticle. If that has already happened, it is called immediately, and possibly twice. The
@@ -658,6 +674,11 @@ public final class ClusterNode {
      */
     public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
         return host.onUndeploy(context, release);
+    }
+
+    /** See {@link Host#detach}. */
+    public Context detach(Context context) {
+        return host.detach(context);
     }
 
     /** Runs the task on the dispatcher after the delay, unless the node has left. It outlives the calling verticle. */

@@ -24,5 +24,10 @@ public interface Host {
         return context;
     }
 
+    /** See {@link ClusterNode#isInSingleton}. */
+    default boolean isInSingleton(Context context) {
+        return false;
+    }
+
     Log log();
 }

@@ -2,7 +2,6 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.HeldLock;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,10 +14,10 @@ public final class Leadership {
     final CompletableFuture<String> end = new CompletableFuture<>();
     /** Completes when the leader has stopped. */
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
-    private final Vertx vertx;
+    private final ClusterNode node;
 
-    Leadership(Vertx vertx, HeldLock lock) {
-        this.vertx = vertx;
+    Leadership(ClusterNode node, HeldLock lock) {
+        this.node = node;
         this.lock = lock;
         lock.lost().thenAccept(end::complete);
     }
@@ -44,7 +43,7 @@ public final class Leadership {
      * steps down or its {@link Candidate} is closed.
      */
     public Future<String> ended() {
-        return Contexts.future(vertx, end);
+        return Contexts.future(node.vertx(), end);
     }
 
     /** Ends this leadership, so that the next candidate takes over. This one campaigns again after a second. */

@@ -80,6 +80,10 @@ final class LockSession {
         return !lost && (!oldest.hasNext() || acquires - oldest.next() < BEHIND_MAX);
     }
 
+    boolean holdsAny() {
+        return client.lockSession() != 0;
+    }
+
     synchronized boolean isIdle() {
         return waiting.isEmpty() && held.isEmpty();
     }

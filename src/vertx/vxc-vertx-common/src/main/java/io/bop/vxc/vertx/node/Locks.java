@@ -118,6 +118,10 @@ final class Locks {
         }
     }
 
+    synchronized boolean holdsAny() {
+        return sessions.stream().anyMatch(LockSession::holdsAny);
+    }
+
     private void release(HeldLock lock, Backoff backoff) {
         Stages.whenDone(lock.release(), (held, failure) -> {
             if (failure == null || Stages.isSessionLost(failure) || isClosed(failure)) {
