@@ -7,6 +7,7 @@ import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Host;
 import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
+import io.bop.vxc.vertx.node.SingletonScope;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
 import io.vertx.core.Closeable;
@@ -31,6 +32,7 @@ import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeSelector;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -52,6 +54,7 @@ import javax.net.ssl.SSLContext;
  * Thread-safe. Each Vert.x instance needs its own manager.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
+    private final SingletonScope singletons = new SingletonScope();
     private Vertx vertx; // that joins next
     private NodeSelector selector; // its
 
@@ -106,7 +109,8 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory,
             DeploymentOptions options) {
-        return this.<Verticle>campaign(name, factory, options, node().vertx()::deployVerticle);
+        return this.<Verticle>campaign(name, factory, options,
+                singletons.<Verticle>deployer(node(), options.getClassLoader(), node().vertx()::deployVerticle));
     }
 
     // ---- the life of a node ----
@@ -204,7 +208,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
     }
 
-    private static final class VertxHost implements Host {
+    private final class VertxHost implements Host {
         private final Vertx vertx;
         private final NodeSelector selector;
 
@@ -243,6 +247,27 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                 release.get();
             }
             return () -> deployment.removeCloseHook(hook);
+        }
+
+        @Override
+        public boolean isInSingleton(Context context) {
+            ContextInternal internal = (ContextInternal) context;
+            return singletons.contains(internal.classLoader(),
+                    internal.isDeployment() ? internal.getDeployment().getVerticles() : Collections.emptySet());
+        }
+
+        @Override
+        public Context detach(Context context) {
+            VertxInternal owner = (VertxInternal) vertx;
+            ContextInternal old = (ContextInternal) context;
+            switch (context.threadingModel()) {
+                case WORKER:
+                    return owner.createWorkerContext(old.nettyEventLoop(), null, old.classLoader());
+                case VIRTUAL_THREAD:
+                    return owner.createVirtualThreadContext(old.nettyEventLoop(), old.classLoader());
+                default:
+                    return owner.createEventLoopContext(old.nettyEventLoop(), null, old.classLoader());
+            }
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Host;
 import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
+import io.bop.vxc.vertx.node.SingletonScope;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
 import io.vertx.core.Closeable;
@@ -20,6 +21,7 @@ import io.vertx.core.VertxException;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.PromiseInternal;
 import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.internal.logging.Logger;
 import io.vertx.core.internal.logging.LoggerFactory;
 import io.vertx.core.json.JsonObject;
@@ -31,6 +33,7 @@ import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationListener;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -51,6 +54,7 @@ import javax.net.ssl.SSLContext;
  * Thread-safe. Each Vert.x instance needs its own manager.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
+    private final SingletonScope singletons = new SingletonScope();
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
 
@@ -105,7 +109,8 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Deployable> factory,
             DeploymentOptions options) {
-        return this.<Deployable>campaign(name, factory, options, node().vertx()::deployVerticle);
+        return this.<Deployable>campaign(name, factory, options,
+                singletons.<Deployable>deployer(node(), options.getClassLoader(), node().vertx()::deployVerticle));
     }
 
     // ---- the life of a node ----
@@ -199,7 +204,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                 Contexts.run(context, () -> promise.complete(result, failure)));
     }
 
-    private static final class VertxHost implements Host {
+    private final class VertxHost implements Host {
         private final Vertx vertx;
         private final RegistrationListener listener;
 
@@ -238,6 +243,21 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                 release.get();
             }
             return () -> deployment.removeCloseHook(hook);
+        }
+
+        @Override
+        public boolean isInSingleton(Context context) {
+            ContextInternal internal = (ContextInternal) context;
+            DeploymentContext deployment = internal.deployment(); // null after the undeployment
+            return singletons.contains(internal.classLoader(),
+                    deployment == null ? Collections.emptySet() : deployment.deployment().instances());
+        }
+
+        @Override
+        public Context detach(Context context) {
+            return ((VertxInternal) vertx).contextBuilder().withThreadingModel(context.threadingModel())
+                    .withCloseFuture(((VertxInternal) vertx).closeFuture())
+                    .withClassLoader(((ContextInternal) context).classLoader()).build();
         }
 
         @Override

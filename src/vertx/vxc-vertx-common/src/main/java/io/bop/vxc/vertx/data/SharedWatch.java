@@ -13,6 +13,10 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
+import java.util.ArrayList;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +28,9 @@ import java.util.function.Supplier;
  * watch, until {@link #close} is called, the verticle of that context is undeployed or Vert.x closes. If the node's
  * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
  * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler}. Thread-safe.
+ *
+ * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle
+ * then continues on a new context with the same threading model.
  */
 public class SharedWatch {
     /**
@@ -36,11 +43,14 @@ public class SharedWatch {
 
     private final ClusterNode node;
     private final Consumer<WatchEvent> handler;
-    private final Context context;
     private final Backoff backoff = new Backoff();
     private volatile WatchTarget target;
     // The following are guarded by this.
-    private Runnable cancelHook; // of the undeployment; null: none
+    private final Queue<WatchEvent> waiting = new LinkedList<>(); // a null element is a MISSED
+    private final List<Runnable> cancelHooks = new ArrayList<>(); // of the undeployment
+    private Context context;
+    private Context successor; // replaces the context when no handler runs; null: none
+    private int handlersRunning; // on virtual threads, several can be suspended
     private Handler<Throwable> exceptionHandler;
     private Throwable refusal; // of the renewal, which is being retried; null: none
     private Subscription subscription; // in the current session; null: none
@@ -78,7 +88,8 @@ public class SharedWatch {
      */
     static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target, boolean outlivesVerticle) {
         SharedWatch base = watch;
-        CompletionStage<W> opened = Stages.of(() -> base.start(target.get())).handle((done, failure) -> {
+        CompletionStage<Void> started = Stages.of(() -> base.start(target.get(), outlivesVerticle));
+        CompletionStage<W> opened = started.handle((done, failure) -> {
             if (failure == null && !base.isClosed()) {
                 return watch;
             }
@@ -92,16 +103,43 @@ public class SharedWatch {
         return new VertxException("cannot watch: the calling verticle has been undeployed, or Vert.x has closed", true);
     }
 
-    private CompletionStage<Void> start(WatchTarget watched) {
+    private CompletionStage<Void> start(WatchTarget watched, boolean outlivesVerticle) {
         target = watched;
-        Runnable hook = node.onUndeploy(context, () -> {
-            release(); // the undeployment must not wait for the cluster
+        Context caller = context;
+        if (outlivesVerticle && caller.deploymentID() != null && !node.config().closeWatchesOnUndeploy()
+                && !node.isInSingleton(caller)) {
+            onUndeploy(caller, () -> outlive(caller));
+        } else {
+            onUndeploy(caller, this::release);
+        }
+        return subscribe();
+    }
+
+    /** The undeployment does not wait for the cluster. If it has already happened, the action runs immediately. */
+    private void onUndeploy(Context owner, Runnable action) {
+        Runnable cancel = node.onUndeploy(owner, () -> {
+            action.run();
             return CompletableFuture.completedFuture(null);
         });
         synchronized (this) {
-            cancelHook = hook;
+            if (!closed) {
+                cancelHooks.add(cancel);
+                return;
+            }
         }
-        return subscribe();
+        cancel.run();
+    }
+
+    /** After an undeployment, Vert.x closes a named worker pool and no longer resumes virtual threads. */
+    private void outlive(Context undeployed) {
+        Context detached = node.detach(undeployed);
+        onUndeploy(detached, this::release); // when Vert.x closes
+        if (!undeployed.isEventLoopContext()) {
+            synchronized (this) {
+                successor = detached;
+            }
+            switchContext();
+        }
     }
 
     // ---- renewal ----
@@ -193,17 +231,16 @@ public class SharedWatch {
 
     private CompletionStage<Void> release() {
         Subscription last;
-        Runnable hook;
+        List<Runnable> hooks;
         synchronized (this) {
             closed = true;
+            waiting.clear();
             last = subscription;
             subscription = null;
-            hook = cancelHook;
-            cancelHook = null;
+            hooks = new ArrayList<>(cancelHooks);
+            cancelHooks.clear();
         }
-        if (hook != null) {
-            hook.run();
-        }
+        hooks.forEach(Runnable::run);
         return last == null ? CompletableFuture.completedFuture(null) : last.remove();
     }
 
@@ -215,29 +252,59 @@ public class SharedWatch {
      * @param event {@code null} if events were missed
      */
     private void enqueue(WatchEvent event) {
-        WatchEvent next;
+        Context current;
         synchronized (this) {
             if (closed || dropping || renewing && event != null) {
                 return;
             }
-            next = waitingBytes > 0 && waitingBytes + sizeOf(event) > WAITING_BYTES_MAX ? null : event;
+            WatchEvent next = waitingBytes > 0 && waitingBytes + sizeOf(event) > WAITING_BYTES_MAX ? null : event;
             dropping = next == null;
             waitingBytes += sizeOf(next);
+            waiting.add(next);
+            current = context;
         }
-        Contexts.run(context, () -> deliver(next));
+        Contexts.run(current, () -> deliverNext(current));
     }
 
-    private void deliver(WatchEvent event) {
+    private void deliverNext(Context current) {
+        WatchEvent event;
         synchronized (this) {
+            if (closed || current != context || successor != null) {
+                return;
+            }
+            event = waiting.remove();
             waitingBytes -= sizeOf(event);
             if (event == null) {
                 dropping = false;
             }
-            if (closed) {
+            handlersRunning++;
+        }
+        try {
+            handler.accept(event);
+        } finally {
+            synchronized (this) {
+                handlersRunning--;
+            }
+            switchContext();
+        }
+    }
+
+    /** Schedules the waiting events again, because a worker pool drops its tasks when it closes. */
+    private void switchContext() {
+        Context next;
+        int count;
+        synchronized (this) {
+            if (successor == null || handlersRunning > 0) {
                 return;
             }
+            next = successor;
+            successor = null;
+            context = next;
+            count = waiting.size();
         }
-        handler.accept(event);
+        for (int i = 0; i < count; i++) {
+            Contexts.run(next, () -> deliverNext(next));
+        }
     }
 
     private static int sizeOf(WatchEvent event) {

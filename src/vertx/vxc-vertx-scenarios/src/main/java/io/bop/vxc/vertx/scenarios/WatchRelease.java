@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The watches of a verticle are removed from the server when it is undeployed, whatever they are doing. */
+/** With closeWatchesOnUndeploy, an undeployment removes all watches from the server, whatever they are doing. */
 public abstract class WatchRelease extends Scenario {
     private static final int WATCHES = 5;
 
@@ -46,7 +46,7 @@ public abstract class WatchRelease extends Scenario {
 
     private JsonObject through(String endpoint) {
         return config(endpoint).put("onlyGivenEndpoints", true).put("sessionTimeoutMs", Wait.NEVER_MS)
-                .put("closeGraceMs", 0);
+                .put("closeGraceMs", 0).put("closeWatchesOnUndeploy", true);
     }
 
     private void start(JsonObject config) {

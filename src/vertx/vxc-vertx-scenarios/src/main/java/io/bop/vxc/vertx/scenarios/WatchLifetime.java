@@ -1,0 +1,162 @@
+package io.bop.vxc.vertx.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
+import io.bop.vxc.vertx.data.MapChange;
+import io.bop.vxc.vertx.data.SharedMap;
+import io.bop.vxc.vertx.data.SharedWatch;
+import io.bop.vxc.vertx.node.Candidate;
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Verticle;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Which watches outlive their verticle by default. */
+public abstract class WatchLifetime extends Scenario {
+    private static final int WRITES = 100;
+
+    private final List<SharedWatch> watches = new CopyOnWriteArrayList<>();
+    private final List<String> changes = new CopyOnWriteArrayList<>();
+    private Vxcd server;
+    private Node node;
+    private SharedMap<String, Integer> map;
+
+    private void start(VertxOptions options) {
+        server = alone();
+        node = closing(of(Node.joining(config(server), options)));
+        map = of(node.vertx.sharedData().<String, Integer>getAsyncMap("m").map(SharedMap::of));
+    }
+
+    private static Verticle verticle(Supplier<Future<?>> start) {
+        return new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                start.get().onSuccess(done -> started.complete()).onFailure(started::fail);
+            }
+        };
+    }
+
+    private Future<String> deploy(Supplier<Future<?>> start) {
+        return node.vertx.deployVerticle(verticle(start));
+    }
+
+    private Candidate singleton(DeploymentOptions options, Supplier<Future<?>> start) {
+        return of(Generation.present().deploySingleton(node.vertx, "job", leadership -> verticle(start), options));
+    }
+
+    private Future<?> watch() {
+        return map.watch(this::record).map(watches::add);
+    }
+
+    private void record(MapChange<String, Integer> change) {
+        Context context = Vertx.currentContext();
+        changes.add((change.type() == MapChange.Type.MISSED ? "missed" : change.value()) + " "
+                + (context == null ? null : context.threadingModel()));
+    }
+
+    private void assertClosed(Boolean... expected) {
+        assertEquals(Arrays.asList(expected), watches.stream().map(SharedWatch::isClosed).collect(Collectors.toList()));
+    }
+
+    private void assertOutlives(DeploymentOptions options) {
+        changes.clear();
+        String id = of(node.vertx.deployVerticle(verticle(this::watch), options));
+        List<String> expected = new ArrayList<>();
+        for (int i = 0; i < WRITES; i++) {
+            Future<Void> written = map.put("k", i);
+            expected.add(i + " " + options.getThreadingModel());
+            if (i == WRITES / 2) {
+                Wait.until("changes are being delivered", () -> !changes.isEmpty());
+                of(node.vertx.undeploy(id));
+                assertFalse(watches.get(0).isClosed());
+                of(written);
+            }
+        }
+        Wait.until("all changes are delivered", () -> changes.size() >= WRITES);
+        assertEquals(expected, changes);
+        of(watches.remove(0).close());
+    }
+
+    /** Virtual threads need Java 21: see the part "java25" in tests/java/parts.txt. */
+    @Test
+    void aMapWatchKeepsItsOrderAndThreadingModel() {
+        start(new VertxOptions());
+        assertOutlives(new DeploymentOptions());
+        assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER));
+        assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER).setWorkerPoolName("own"));
+        if (Double.parseDouble(System.getProperty("java.specification.version")) >= 21) {
+            assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.VIRTUAL_THREAD));
+        }
+    }
+
+    @Test
+    void itIsRenewedInTheNextSessionAndClosedWithVertx() {
+        start(new VertxOptions());
+        of(node.vertx.undeploy(of(deploy(this::watch))));
+        assertClosed(false);
+        VxcClient operator = client(server.endpoint());
+        Wait.of(operator.cluster().expireSession(node.session(operator).session()));
+        Wait.until("the watch is renewed", () -> changes.contains("missed EVENT_LOOP"));
+        of(map.put("k", 1));
+        Wait.until("the change is delivered", () -> changes.contains("1 EVENT_LOOP"));
+        of(deploy(this::watch));
+        of(node.vertx.close());
+        assertClosed(true, true);
+    }
+
+    @Test
+    void otherWatchesAreClosedWithTheirVerticle() {
+        start(new VertxOptions());
+        of(node.vertx.undeploy(of(deploy(() -> map.watch("k", change -> { }).map(watches::add)
+                .compose(done -> map.watchEntries(true, change -> { })).map(watches::add)
+                .compose(done -> node.manager.getSet("s").watch(change -> { })).map(watches::add)
+                .compose(done -> node.manager.getMultimap("m").watch(change -> { })).map(watches::add)))));
+        assertClosed(false, true, true, true);
+    }
+
+    @Test
+    void watchesOfASingletonAndItsDescendantsAreClosed() {
+        start(new VertxOptions());
+        Candidate candidate = singleton(new DeploymentOptions(),
+                () -> Future.all(watch(), deploy(() -> Future.all(watch(), deploy(this::watch)))));
+        of(node.vertx.undeploy(of(deploy(() -> deploy(this::watch)))));
+        assertClosed(false, false, false, false);
+        of(candidate.close());
+        assertClosed(true, true, true, false);
+    }
+
+    @Test
+    void aSingletonIsRecognizedWithoutContextClassLoaders() {
+        start(new VertxOptions().setDisableTCCL(true));
+        of(singleton(new DeploymentOptions(), this::watch).close());
+        assertClosed(true);
+    }
+
+    @Test
+    void aSingletonUsesTheClassLoaderOfItsOptions() {
+        start(new VertxOptions());
+        ClassLoader own = new ClassLoader(getClass().getClassLoader()) { };
+        assertTrue(singleton(new DeploymentOptions().setClassLoader(own), () -> {
+            assertSame(own, Thread.currentThread().getContextClassLoader().getParent());
+            return Future.succeededFuture();
+        }).isLeader());
+    }
+}
