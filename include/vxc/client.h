@@ -265,13 +265,15 @@ enum vxc_condition {
     VXC_IF_ABSENT = 6
 };
 
+/* VXC_CALL_LOCK_GET with VXC_IF_EQUAL is true if the lock `name` is held, by any session, with the
+ * fencing token in `number`. Below state format 6, the transaction fails with VXC_EUNSUPPORTED. */
 struct vxc_condition_on {
-    int target;    /* VXC_CALL_MAP_GET, _SET_CONTAINS or _COUNTER_GET */
+    int target;    /* VXC_CALL_MAP_GET, _SET_CONTAINS, _COUNTER_GET or _LOCK_GET */
     int condition; /* enum vxc_condition */
     struct vxc_bytes name;
     struct vxc_bytes key;      /* map key or set value */
     struct vxc_bytes expected; /* map value */
-    int64_t number;            /* counter value */
+    int64_t number;            /* counter value or fencing token */
 };
 
 struct vxc_request {

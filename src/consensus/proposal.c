@@ -42,7 +42,7 @@ void vxc_proposals_deinit(struct vxc_proposals *proposals)
 static uint64_t size_most(const struct vxc_command *command)
 {
     return COMMAND_HEAD_MOST + (uint64_t)command->name.size + command->key.size +
-           command->value.size + command->expect.size;
+           command->value.size + command->expect.size + command->fence.lock.size;
 }
 
 static uint32_t list_count(struct vxc_slice list)

@@ -255,11 +255,12 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
                                      enum vxc_write_class *write_class)
 {
     const struct vxc_admission_facts facts = all_facts(replica);
-    const uint64_t size =
-        command->name.size + command->key.size + command->value.size + command->expect.size;
+    const uint64_t size = command->name.size + command->key.size + command->value.size +
+                          command->expect.size + command->fence.lock.size;
     struct vxc_admission_request request = request_of(replica, vxc_write_class_of(command), size);
     enum vxc_admission decision;
 
+    request.state_bytes -= command->fence.lock.size;
     if (command->op != VXC_OP_TRANSACTION) {
         request.state_bytes -= command->expect.size; /* it is only compared */
     }

@@ -4,7 +4,7 @@
 vxc_layer(fsm
     SOURCES catch_up.c command.c deadline.c describe.c dump.c expired.c fsm.c horizon.c intended.c json.c limit.c
         member.c meta.c prefetch.c restore.c settle.c site.c state.c state_sync.c task.c usage.c user.c
-        objects/counter.c objects/element.c objects/ephemeral.c
+        objects/counter.c objects/element.c objects/ephemeral.c objects/fencing.c
         objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c objects/multimap.c
         objects/namespace.c objects/net_growth.c objects/object.c objects/set.c objects/skip.c objects/transaction.c
         sessions/address.c sessions/event_record.c sessions/event_ring.c sessions/event_rows.c

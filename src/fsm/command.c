@@ -5,7 +5,7 @@
 enum {
     COMMAND_HEAD_SIZE = 2 + 2, /* op, present */
     U64_FIELD_COUNT = VXC_FIELD_NAME,
-    FIELD_COUNT = VXC_FIELD_EXPECT + 1,
+    FIELD_COUNT = VXC_FIELD_EXPECT + 1, /* without the fence */
     ITEM_HEAD_SIZE = 4,
 };
 
@@ -62,6 +62,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
     const uint16_t present = vxc_reader_u16(&reader);
     uint64_t words[U64_FIELD_COUNT] = {0};
     struct vxc_slice fields[FIELD_COUNT - U64_FIELD_COUNT] = {{0}};
+    struct vxc_lock_fence fence = {0};
 
     if (!vxc_reader_ok(&reader)) {
         return VXC_ECORRUPT;
@@ -69,7 +70,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
     if (vxc_op_name(op) == NULL) {
         return VXC_EVERSION;
     }
-    if (present >> FIELD_COUNT != 0) {
+    if (present >> (VXC_FIELD_FENCE + 1) != 0) {
         return VXC_ECORRUPT;
     }
     for (int field = 0; field < U64_FIELD_COUNT; field++) {
@@ -92,6 +93,13 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
             fields[field - VXC_FIELD_NAME] = slice;
         }
     }
+    if ((present & 1u << VXC_FIELD_FENCE) != 0) {
+        fence.token = vxc_reader_u64(&reader);
+        fence.lock = vxc_reader_bytes(&reader);
+        if (fence.token == 0 || fence.lock.size > VXC_NAME_SIZE_MAX) {
+            return VXC_ECORRUPT;
+        }
+    }
     if (!vxc_reader_at_end(&reader)) {
         return VXC_ECORRUPT;
     }
@@ -106,7 +114,8 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
                                     .name = fields[0],
                                     .key = fields[VXC_FIELD_KEY - VXC_FIELD_NAME],
                                     .value = fields[VXC_FIELD_VALUE - VXC_FIELD_NAME],
-                                    .expect = fields[VXC_FIELD_EXPECT - VXC_FIELD_NAME]};
+                                    .expect = fields[VXC_FIELD_EXPECT - VXC_FIELD_NAME],
+                                    .fence = fence};
     return 0;
 }
 
@@ -124,7 +133,7 @@ static int check_list(struct vxc_slice list)
         if (rv == 0) {
             rv = decode_fields(item, &nested);
         }
-        if (rv == 0 && holds_lists(nested.op)) {
+        if (rv == 0 && (holds_lists(nested.op) || nested.fence.token != 0)) {
             rv = VXC_ECORRUPT;
         }
     }
@@ -200,6 +209,13 @@ static int measure(const struct vxc_command *command, uint16_t *present, size_t 
             total += ITEM_HEAD_SIZE + fields[i].size;
         }
     }
+    if (command->fence.token != 0) {
+        if (command->fence.lock.size > VXC_NAME_SIZE_MAX) {
+            return VXC_ETOOBIG;
+        }
+        bits |= 1u << VXC_FIELD_FENCE;
+        total += 8 + ITEM_HEAD_SIZE + command->fence.lock.size;
+    }
     if (total > VXC_ENTRY_SIZE_MAX - VXC_ENTRY_HEAD_SIZE - ITEM_HEAD_SIZE) {
         return VXC_ETOOBIG; /* it must fit an entry of its own */
     }
@@ -241,7 +257,12 @@ static int encode_after(const struct vxc_command *command, struct vxc_buffer *ou
     at = write_bytes(at, command->name);
     at = write_bytes(at, command->key);
     at = write_bytes(at, command->value);
-    (void)write_bytes(at, command->expect); /* the last field */
+    at = write_bytes(at, command->expect);
+    if (command->fence.token != 0) {
+        at = write_u64(at, command->fence.token);
+        vxc_store_u32(at, 0);                       /* the length of a name without data */
+        (void)write_bytes(at, command->fence.lock); /* the last field */
+    }
     out->size += head_size + size;
     *command_size = size;
     return 0;

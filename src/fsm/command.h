@@ -33,6 +33,7 @@ enum {
     VXC_FORMAT_TOPOLOGY = 5,     /* the intended topology */
     VXC_FORMAT_EXPIRY = 6,       /* expired entries are removed in the background */
     VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
+    VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
     VXC_FORMAT_LATEST = VXC_FORMAT_EXPIRY,
     VXC_FORMAT_LATEST_PEER_VERSION = 7, /* members that support it speak this peer protocol */
 };
@@ -77,6 +78,13 @@ enum vxc_field {
     VXC_FIELD_KEY,       /* bytes */
     VXC_FIELD_VALUE,     /* bytes */
     VXC_FIELD_EXPECT,    /* bytes */
+    VXC_FIELD_FENCE,     /* token u64, lock bytes; never in a nested command */
+};
+
+/* The condition that a lock is held with a fencing token (objects/fencing.h). */
+struct vxc_lock_fence {
+    uint64_t token; /* 0 = no condition */
+    struct vxc_slice lock;
 };
 
 struct vxc_command {
@@ -92,6 +100,7 @@ struct vxc_command {
     struct vxc_slice key; /* data == NULL means "not given" for optional keys and cursors */
     struct vxc_slice value;
     struct vxc_slice expect;
+    struct vxc_lock_fence fence;
 };
 
 /* Appends the encoding of one command. VXC_ETOOBIG (a field or the whole is over its bound),
@@ -142,7 +151,8 @@ int vxc_entry_next(struct vxc_slice *rest, struct vxc_slice *command_bytes);
  *
  *   MAP_GET       EQUAL or NOT_EQUAL to `expect`, EXISTS, ABSENT
  *   SET_CONTAINS  EXISTS, ABSENT
- *   COUNTER_GET   EQUAL to `b` as a signed number, NOT_EQUAL, LESS, GREATER */
+ *   COUNTER_GET   EQUAL to `b` as a signed number, NOT_EQUAL, LESS, GREATER
+ *   LOCK_INFO     EQUAL: it is held with the token `b` */
 enum vxc_compare {
     VXC_COMPARE_EQUAL = 1,
     VXC_COMPARE_NOT_EQUAL = 2,

@@ -279,6 +279,8 @@ static void add_fields(const struct vxc_command *command, bool lists, struct vxc
         vxc_json_i64(json, "a", command->a);
     }
     add_u64_unless_zero(json, "b", command->b);
+    add_u64_unless_zero(json, "fence_token", command->fence.token);
+    add_bytes_if_given(json, "fence_lock", command->fence.lock);
     add_bytes_if_given(json, "name", command->name);
     if (!transaction) {
         add_bytes_if_given(json, "key", command->key);

@@ -13,6 +13,7 @@
 #include "fsm/memory.h"
 #include "fsm/meta.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/fencing.h"
 #include "fsm/state.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
@@ -242,7 +243,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
         vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
     } else if (fsm->format < vxc_op_info(command->op)->format) {
         vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(command->op));
-    } else {
+    } else if (command->fence.token == 0 || vxc_lock_fence_admit(fsm, command, result)) {
         execute(fsm, command, result);
     }
     complete(fsm, command, result);

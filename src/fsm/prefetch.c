@@ -4,6 +4,7 @@
 #include "fsm/expiry.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/fencing.h"
 #include "fsm/prefetch_step.h"
 
 enum {
@@ -218,6 +219,9 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     if (!is_enabled(fsm)) {
         return true;
+    }
+    if (command->fence.token != 0 && takes_item(&step)) {
+        (void)vxc_lock_fence_holds(fsm, command->namespace_id, command->fence); /* reads the lock */
     }
     switch (command->op) {
     case VXC_OP_TRANSACTION:

@@ -59,18 +59,25 @@ static bool names_object(const struct vxc_field_schema *field)
     return false;
 }
 
-static bool first_operation(const struct vxc_msg_transaction *t, struct vxc_message *operation)
+static bool first_of(struct vxc_list list, struct vxc_message *operation)
 {
-    struct vxc_list lists[] = {t->then_operations, t->else_operations, t->compares};
     struct vxc_slice payload;
     uint16_t kind;
 
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        if (vxc_list_next_message(&lists[i], &kind, &payload)) {
-            return vxc_message_decode(kind, payload, operation) == 0;
-        }
+    return vxc_list_next_message(&list, &kind, &payload) &&
+           vxc_message_decode(kind, payload, operation) == 0;
+}
+
+/* False unless the request encloses others. */
+static bool first_operation(const struct vxc_message *m, struct vxc_message *operation)
+{
+    if (m->kind == VXC_KIND_FENCED_WRITE) {
+        return first_of(m->fenced_write.write, operation);
     }
-    return false;
+    return m->kind == VXC_KIND_TRANSACTION &&
+           (first_of(m->transaction.then_operations, operation) ||
+            first_of(m->transaction.else_operations, operation) ||
+            first_of(m->transaction.compares, operation));
 }
 
 static void put_field(const struct vxc_message *m, const struct vxc_field_schema *field,
@@ -101,7 +108,7 @@ void vxc_audit_object(const struct vxc_message *m, char text[VXC_AUDIT_TEXT_SIZE
     const struct vxc_message_schema *schema;
     struct vxc_message operation;
 
-    if (m->kind == VXC_KIND_TRANSACTION && first_operation(&m->transaction, &operation)) {
+    if (first_operation(m, &operation)) {
         m = &operation;
     }
     memcpy(text, "-", sizeof "-");

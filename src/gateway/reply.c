@@ -235,6 +235,14 @@ static void fill_reply(uint16_t reply, const struct vxc_result *result, struct v
         m->truth_reply.index = result->index;
         m->truth_reply.truth = result->found;
         break;
+    case VXC_KIND_FENCED_REPLY:
+        m->fenced_reply = (struct vxc_msg_fenced_reply){
+            .index = result->index,
+            .truth = result->found,
+            .number = result->number,
+            .value = {.present = result->found && result->value.data != NULL,
+                      .bytes = result->value}};
+        break;
     default:
         vxc_check(reply == VXC_KIND_TRUTH_REPLY); /* only simple kinds come here */
     }

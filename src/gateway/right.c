@@ -270,6 +270,10 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
                may_with(caller, false, m->watch_add.name, schema->right);
     case VXC_KIND_WATCH_CHANGES:
         return may_with(caller, false, m->watch_changes.map, schema->right);
+    case VXC_KIND_FENCED_WRITE:
+        *denied = m->fenced_write.lock;
+        return may_with(caller, false, *denied, VXC_LEVEL_BIT(VXC_LEVEL_READ)) &&
+               may_all(caller, m->fenced_write.write, denied);
     case VXC_KIND_TRANSACTION:
         return may_all(caller, m->transaction.compares, denied) &&
                may_all(caller, m->transaction.then_operations, denied) &&

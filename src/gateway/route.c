@@ -133,6 +133,29 @@ static int user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scrat
     return rv;
 }
 
+/* The command is that of the enclosed write, with a fence. */
+static int fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_command *c,
+                        const char **text)
+{
+    struct vxc_list list = fenced->write;
+    struct vxc_message write;
+    struct vxc_slice payload;
+    uint16_t kind;
+    int rv;
+
+    if (fenced->token == 0) {
+        return invalid(text, "fenced write: 0 is not a fencing token");
+    }
+    if (list.count != 1 || !vxc_list_next_message(&list, &kind, &payload) ||
+        kind < VXC_KIND_ERROR_REPLY || !vxc_op_is_on_data(vxc_message_op(kind)) ||
+        vxc_message_is_read(kind) || vxc_message_decode(kind, payload, &write) != 0) {
+        return invalid(text, "fenced write: expected one write to a map, set, multimap or counter");
+    }
+    rv = vxc_route(&write, NULL, c, text);
+    c->fence = (struct vxc_lock_fence){.token = fenced->token, .lock = fenced->lock};
+    return rv;
+}
+
 /* ---- transactions ---- */
 
 /* A compare becomes a query with the comparison in its flags. */
@@ -145,8 +168,8 @@ static int compare(struct vxc_slice payload, struct vxc_command *c, const char *
         return VXC_EINVAL;
     }
     if (m.compare.target != VXC_KIND_MAP_GET && m.compare.target != VXC_KIND_SET_CONTAINS &&
-        m.compare.target != VXC_KIND_COUNTER_GET) {
-        *text = "transaction: a comparison must use map_get, set_contains or counter_get";
+        m.compare.target != VXC_KIND_COUNTER_GET && m.compare.target != VXC_KIND_LOCK_GET) {
+        *text = "transaction: a comparison must use map_get, set_contains, counter_get or lock_get";
         return VXC_EINVAL;
     }
     c->op = vxc_message_op(m.compare.target);
@@ -240,6 +263,7 @@ const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
         struct vxc_slice payload;
         uint16_t kind;
 
+        op = vxc_message_compares_lock(&m->transaction) ? VXC_OP_FENCED_WRITE : op;
         for (int i = 0; i < 2; i++) {
             while (vxc_op_info(op)->format <= format &&
                    vxc_list_next_message(&lists[i], &kind, &payload)) {
@@ -299,6 +323,8 @@ int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vx
         return node_start(&m->node_start, scratch, c);
     case VXC_KIND_USER_SET:
         return user_set(&m->user_set, scratch, c);
+    case VXC_KIND_FENCED_WRITE:
+        return fenced_write(&m->fenced_write, c, text);
     case VXC_KIND_TRANSACTION:
         return route_transaction(&m->transaction, scratch, c, text);
     default:

@@ -122,6 +122,9 @@ static inline bool vxc_message_has(uint16_t kind, unsigned traits)
     return (vxc_op_table[vxc_message_op(kind)].traits & traits) != 0;
 }
 
+/* Whether the transaction has a condition on a lock, which needs state format 6. */
+bool vxc_message_compares_lock(const struct vxc_msg_transaction *transaction);
+
 /* Absent for UINT64_MAX. */
 static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)
 {

@@ -237,6 +237,10 @@ static const struct vector all_vectors[] = {
     REQUEST("counter_list", COUNTER_LIST, counter_list, .cursor = NONE, .limit = 10),
     REQUEST("counter_destroy", COUNTER_DESTROY, counter_destroy, .counter = S("c")),
 
+    /* ---- fenced writes ---- */
+    SEQUENCED("fenced_write", FENCED_WRITE, fenced_write, 28, 27, .lock = S("l"), .token = 7, .write = LIST(1, PUT_M_K_V)),
+    REPLY("fenced_reply", FENCED_REPLY, fenced_reply, .index = 17, .truth = true, .number = 3, .value = NONE),
+
     /* ---- locks ---- */
     SEQUENCED("lock_acquire", LOCK_ACQUIRE, lock_acquire, 16, 15, .lock = S("l"), .wait_ms = -1),
     REPLY("lock_reply", LOCK_REPLY, lock_reply, .index = 17, .acquired = true, .token = 1764000000000000),

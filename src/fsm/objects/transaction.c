@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/order.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/fencing.h"
 #include "fsm/objects/net_growth.h"
 
 enum {
@@ -85,7 +86,7 @@ static bool fits_sync(uint16_t op)
     return vxc_op_info(op)->nest != VXC_NEST_NO && !vxc_op_is_query(op);
 }
 
-static bool is_compare(const struct vxc_command *compare)
+static bool is_compare(const struct vxc_command *compare, unsigned format)
 {
     uint64_t how = compare->flags;
 
@@ -97,6 +98,8 @@ static bool is_compare(const struct vxc_command *compare)
         return how == VXC_COMPARE_EXISTS || how == VXC_COMPARE_ABSENT;
     case VXC_OP_COUNTER_GET:
         return how >= VXC_COMPARE_EQUAL && how <= VXC_COMPARE_GREATER;
+    case VXC_OP_LOCK_INFO:
+        return how == VXC_COMPARE_EQUAL && format >= VXC_FORMAT_FENCES;
     default:
         return false;
     }
@@ -125,7 +128,8 @@ static bool check_operations(struct walk list, bool (*takes)(uint16_t op), const
     return true;
 }
 
-static bool check_kinds(const struct vxc_command *transaction, struct vxc_result *result)
+static bool check_kinds(const struct vxc_command *transaction, unsigned format,
+                        struct vxc_result *result)
 {
     static const char text[] = "a transaction can contain only map, set and counter operations";
     struct walk compares = walk_of(transaction, transaction->key);
@@ -137,7 +141,7 @@ static bool check_kinds(const struct vxc_command *transaction, struct vxc_result
         return false;
     }
     while (walk_next(&compares, &command)) {
-        if (!is_compare(&command)) {
+        if (!is_compare(&command, format)) {
             vxc_result_fail(result, VXC_EINVAL, "the transaction contains an unknown comparison");
             return false;
         }
@@ -153,6 +157,11 @@ static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare
     struct vxc_result answer = {0};
     bool equal;
 
+    if (compare->op == VXC_OP_LOCK_INFO) {
+        return vxc_lock_fence_holds(
+            fsm, compare->namespace_id,
+            (struct vxc_lock_fence){.token = compare->b, .lock = compare->name});
+    }
     vxc_fsm_execute(fsm, compare, &answer); /* a key that collides is not found */
     equal = compare->op == VXC_OP_COUNTER_GET
                 ? answer.number == (int64_t)compare->b
@@ -465,7 +474,7 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
     struct vxc_slice list;
     bool holds;
 
-    if (!check_kinds(command, result)) {
+    if (!check_kinds(command, fsm->format, result)) {
         return;
     }
     holds = compares_hold(fsm, command);

@@ -5,6 +5,7 @@ foreach(module catch_up command counter deadline describe ephemeral expired fsm 
         operation prefetch registration restore set site state_sync transaction upgrade user watch)
     vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
+vxc_test(fsm fencing SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 foreach(module lock session)
     vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()

@@ -287,6 +287,9 @@ static bool compare_holds(struct model *m, const struct vxc_command *c)
     struct model_result answer = {0};
     bool equal, holds;
 
+    if (c->op == VXC_OP_LOCK_INFO) {
+        return c->b != 0 && c->b == model_token(m, c->namespace_id, c->name);
+    }
     model_query(m, c, &answer);
     equal = c->op == VXC_OP_COUNTER_GET
                 ? answer.result.number == (int64_t)c->b
@@ -379,6 +382,13 @@ struct lock *model_find_lock(struct model *m, uint64_t space, struct vxc_slice n
         }
     }
     return NULL;
+}
+
+uint64_t model_token(struct model *m, uint64_t space, struct vxc_slice name)
+{
+    const struct lock *lock = model_find_lock(m, space, name);
+
+    return lock != NULL ? lock->token : 0;
 }
 
 static void settle_lock(struct model *m, struct lock *lock)
@@ -810,7 +820,10 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
 
     out->result = (struct vxc_result){0};
     passed = pass_gate(m, c, out);
-    if (passed == 0) {
+    if (passed == 0 && c->fence.token != 0 &&
+        c->fence.token != model_token(m, c->namespace_id, c->fence.lock)) {
+        out->result.code = VXC_ENOTHELD;
+    } else if (passed == 0) {
         carry_out(m, c, real, out);
     }
     if (!out->result.replayed) {

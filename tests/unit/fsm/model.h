@@ -31,6 +31,8 @@ void model_query(struct model *model, const struct vxc_command *query, struct mo
 
 /* For the generator: a live session's id, 0 when there is none; `choice` picks one. */
 uint64_t model_session(const struct model *model, uint32_t choice);
+/* The current token of a lock; 0 if it is free. */
+uint64_t model_token(struct model *model, uint64_t space, struct vxc_slice name);
 unsigned model_session_count(const struct model *model);
 
 /* A member of the cluster; NULL behind the last one. */

@@ -438,15 +438,41 @@ static void fill_other(struct world *w, struct vxc_command *c)
 }
 
 /* What a nested command of a list is. */
+/* Mostly none. Otherwise the token is that of the holder before this entry, or the next one. */
+static struct vxc_lock_fence any_fence(struct world *w, uint64_t space)
+{
+    struct vxc_lock_fence fence = {0};
+
+    if (vxc_fsm_format(w->fast.fsm) >= VXC_FORMAT_FENCES && one_in(w, 3)) {
+        fence.lock = one_letter(w, "xyz");
+        fence.token = model_token(w->model, space, fence.lock) + one_in(w, 4);
+    }
+    return fence;
+}
+
+static void fill_compare(struct world *w, struct vxc_command *c)
+{
+    const struct vxc_lock_fence fence = any_fence(w, w->spaces[roll(w, 3)]);
+
+    if (fence.lock.data != NULL) {
+        *c = (struct vxc_command){.op = VXC_OP_LOCK_INFO,
+                                  .flags = VXC_COMPARE_EQUAL,
+                                  .name = fence.lock,
+                                  .b = fence.token};
+        return;
+    }
+    fill_data(w, c);
+    c->op = one_in(w, 2) ? VXC_OP_MAP_GET : VXC_OP_COUNTER_GET;
+    c->flags = 1 + roll(w, 2);
+}
+
 enum nested { COMPARE, OPERATION, SYNCED, REGISTERED };
 
 static void fill_nested(struct world *w, enum nested what, struct vxc_command *c)
 {
     switch (what) {
     case COMPARE:
-        fill_data(w, c);
-        c->op = one_in(w, 2) ? VXC_OP_MAP_GET : VXC_OP_COUNTER_GET;
-        c->flags = 1 + roll(w, 2);
+        fill_compare(w, c);
         break;
     case OPERATION:
         fill_data(w, c);
@@ -532,6 +558,9 @@ static void add_command(struct world *w, struct vxc_buffer *entry)
         fill_member(w, &c);
     } else {
         fill_other(w, &c);
+    }
+    if (vxc_op_is_on_data(c.op)) {
+        c.fence = any_fence(w, c.namespace_id);
     }
     assert_int_equal(vxc_entry_add(entry, &c), 0);
     if (c.sequence != 0) {

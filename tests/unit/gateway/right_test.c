@@ -146,6 +146,41 @@ static void one_foreign_name_refuses_a_transaction(void **state)
     client_close(&c);
 }
 
+static uint32_t send_fenced_put(struct client *c, const char *lock, const char *map)
+{
+    struct vxc_message m = message_of(VXC_KIND_FENCED_WRITE), put = message_of(VXC_KIND_MAP_PUT);
+    struct vxc_buffer raw = {0}, payload = {0};
+    uint32_t id;
+
+    put.map_put.map = text(map);
+    assert_int_equal(vxc_message_encode(&put, &payload), 0);
+    assert_int_equal(vxc_buffer_put_u16(&raw, put.kind), 0);
+    put_item(&raw, vxc_buffer_slice(&payload));
+    m.fenced_write.lock = text(lock);
+    m.fenced_write.token = 1;
+    m.fenced_write.write = (struct vxc_list){1, vxc_buffer_slice(&raw)};
+    id = client_send(c, &m);
+    vxc_buffer_free(&raw);
+    vxc_buffer_free(&payload);
+    return id;
+}
+
+static void a_fenced_write_also_needs_to_read_its_lock(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id;
+
+    SET_USER(w, "cart", {VXC_LEVEL_WRITE, "shop", "cart-"}, {VXC_LEVEL_READ, "shop", "price-"});
+    enter(w, &c, "shop", "cart." SECRET);
+    expect_denied(&c, send_fenced_put(&c, "cart-1", "price-1"), "lacks write permission");
+    expect_denied(&c, send_fenced_put(&c, "other", "cart-1"), "fenced_write");
+    id = send_fenced_put(&c, "price-1", "cart-1");
+    world_commit(w);
+    client_expect_error(&c, id, VXC_ENOTHELD, "fencing token");
+    client_close(&c);
+}
+
 static void sessions_of_other_namespaces_are_not_shown(void **state)
 {
     struct world *w = *state;
@@ -443,6 +478,7 @@ int main(void)
         TEST(a_wrong_token_is_told_with_each_request),
         TEST(a_prefix_is_for_names_that_begin_so),
         TEST(one_foreign_name_refuses_a_transaction),
+        TEST(a_fenced_write_also_needs_to_read_its_lock),
         TEST(sessions_of_other_namespaces_are_not_shown),
         TEST(a_foreign_session_cannot_be_expired_while_it_opens),
         TEST(a_resumed_session_brings_the_rights_of_its_namespace),

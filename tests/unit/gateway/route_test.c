@@ -9,6 +9,14 @@
 
 #include <cmocka.h>
 
+/* A list of one request without a payload. */
+static struct vxc_list list_of(uint16_t kind, uint8_t raw[6])
+{
+    memset(raw, 0, 6);
+    vxc_store_u16(raw, kind);
+    return (struct vxc_list){.count = 1, .raw = vxc_slice(raw, 6)};
+}
+
 /* A request whose numeric choices are valid and whose texts are empty. */
 static struct vxc_message plain(uint16_t kind)
 {
@@ -20,6 +28,11 @@ static struct vxc_message plain(uint16_t kind)
         m.multimap_scan.what = VXC_SCAN_KEYS;
     } else if (kind == VXC_KIND_WATCH_ADD) {
         m.watch_add.kind = VXC_WATCH_MAP;
+    } else if (kind == VXC_KIND_FENCED_WRITE) {
+        static uint8_t raw[6];
+
+        m.fenced_write.token = 1;
+        m.fenced_write.write = list_of(VXC_KIND_MAP_PUT, raw);
     }
     return m;
 }
@@ -152,17 +165,38 @@ static void transactions_take_data_operations_only(void **state)
     vxc_buffer_free(&scratch);
 }
 
-/* A list of one request without a payload. */
-static struct vxc_list list_of(uint16_t kind, uint8_t raw[6])
+static void a_fence_takes_data_writes_only_and_keeps_their_reserves(void **state)
 {
-    memset(raw, 0, 6);
-    vxc_store_u16(raw, kind);
-    return (struct vxc_list){.count = 1, .raw = vxc_slice(raw, 6)};
+    struct vxc_message m = plain(VXC_KIND_FENCED_WRITE);
+    struct vxc_command c;
+    const char *text = NULL;
+    uint8_t raw[6];
+
+    (void)state;
+    for (unsigned number = 0; number < VXC_KIND_NUMBERS; number++) {
+        const uint16_t kind = (uint16_t)number;
+        const bool is_data_write = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_DESTROY &&
+                                   vxc_message_is_request(kind) && !vxc_message_is_read(kind);
+
+        m.fenced_write.write = list_of(kind, raw);
+        assert_int_equal(vxc_route(&m, NULL, &c, &text), is_data_write ? 0 : VXC_EINVAL);
+        if (is_data_write) {
+            assert_int_equal(c.op, vxc_message_op(kind));
+            assert_int_equal(c.fence.token, 1);
+            assert_int_equal(vxc_write_class_of(&c), vxc_op_info(c.op)->write_class);
+            /* The gateway checks only the format of the fence. */
+            assert_true(vxc_op_info(c.op)->format <= VXC_FORMAT_FENCES);
+        }
+    }
+    m = plain(VXC_KIND_FENCED_WRITE);
+    m.fenced_write.token = 0;
+    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
 }
 
 static void the_format_is_also_checked_inside_a_transaction(void **state)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_TRANSACTION);
+    const uint8_t on_lock[] = {VXC_KIND_COMPARE, 0, 2, 0, 0, 0, VXC_KIND_LOCK_GET, 0};
     uint8_t raw[2][6];
 
     (void)state;
@@ -171,6 +205,9 @@ static void the_format_is_also_checked_inside_a_transaction(void **state)
     m.transaction.else_operations = list_of(VXC_KIND_LIMIT_SET, raw[1]);
     assert_non_null(strstr(vxc_route_format_error(&m, VXC_FORMAT_DELTAS), "state format 3"));
     assert_null(vxc_route_format_error(&m, VXC_FORMAT_ACCESS));
+    m.transaction.compares = (struct vxc_list){1, vxc_slice(on_lock, sizeof on_lock)};
+    assert_non_null(strstr(vxc_route_format_error(&m, VXC_FORMAT_FENCES - 1), "state format 6"));
+    assert_null(vxc_route_format_error(&m, VXC_FORMAT_FENCES));
 }
 
 static enum vxc_write_class class_of_sync(const struct vxc_sync_operation *operations, size_t count)
@@ -215,6 +252,7 @@ int main(void)
         cmocka_unit_test(fields_land_where_the_operation_reads_them),
         cmocka_unit_test(choices_out_of_range_are_refused_with_a_text),
         cmocka_unit_test(transactions_take_data_operations_only),
+        cmocka_unit_test(a_fence_takes_data_writes_only_and_keeps_their_reserves),
         cmocka_unit_test(the_format_is_also_checked_inside_a_transaction),
         cmocka_unit_test(a_state_sync_that_only_deletes_is_allowed_on_a_full_disk),
     };

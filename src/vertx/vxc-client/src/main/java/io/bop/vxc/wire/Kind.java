@@ -168,6 +168,8 @@ public enum Kind {
     COUNTER_COMPARE_AND_SET(182, WRITE, "truth_reply", "counter:BYTES expected:I64 value:I64"),
     COUNTER_LIST(183, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     COUNTER_DESTROY(184, WRITE, "truth_reply", "counter:BYTES"),
+    FENCED_WRITE(188, WRITE, "fenced_reply", "lock:BYTES token:U64 write:MESSAGES"),
+    FENCED_REPLY(189, REPLY, null, "index:U64 truth:BOOL number:I64 value:OPT_BYTES"),
     LOCK_ACQUIRE(190, WRITE, "lock_reply", "lock:BYTES wait_ms:I64"),
     LOCK_REPLY(191, REPLY, null, "index:U64 acquired:BOOL token:U64 queue_position:U64"),
     LOCK_CANCEL(192, WRITE, "truth_reply", "lock:BYTES acquire_sequence:U64"),
