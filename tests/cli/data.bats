@@ -209,6 +209,24 @@ load helper
     jq -e '[.[].name] | index("") != null and index("blue") != null' <<<"$output"
 }
 
+@test "txn: a condition on a lock holds only for the current grant" {
+    echo '{"if":[{"lock":"fence","token":TOKEN}],"then":[{"op":"counter add","counter":"fenced","delta":1}]}' >form
+    # shellcheck disable=SC2016 # the command's shell expands it
+    exits 0 vxc lock run fence -- sh -c 'sed "s/TOKEN/$VERTX_CLUSTER_FENCING_TOKEN/" form | tee old.json | vxc txn'
+    prints '{"succeeded":true,"replies":[{"number":1}]}'
+    exits 4 vxc txn old.json
+    exits 4 vxc lock run fence -- vxc txn old.json
+    exits 0 vxc counter get fenced
+    prints 1
+    exits 4 vxc --namespace unused txn <<<'{"if":[{"lock":"fence","token":1}]}'
+    exits 2 vxc txn <<<'{"if":[{"lock":"fence"}]}'
+    says 'expected an integer in field "token"'
+    exits 2 vxc txn <<<'{"if":[{"lock":"fence","token":0}]}'
+    says 'positive fencing token'
+    exits 2 vxc txn <<<'{"if":[{"lock":"fence","token":1,"absent":true}]}'
+    says 'unknown field "absent"'
+}
+
 @test "txn: both branches, and what is wrong in its text" {
     cat >once.json <<'JSON'
 {"if":   [{"map":"tx","key":"k","absent":true}],

@@ -162,7 +162,9 @@ const struct vxc_cli_command vxc_txn_commands[] = {
                 "run. Otherwise those in \"else\" run, and the command exits 4.\n"
                 "A condition looks like {\"map\":\"m\",\"key\":\"k\",\"equal\":\"v\"}, and an "
                 "operation like {\"op\":\"map put\",\"map\":\"m\",\"key\":\"k\",\"value\":\"w\"}. "
-                "Both work on maps, sets and counters. docs/reference/cli.md lists all fields.",
+                "Both work on maps, sets and counters. {\"lock\":\"l\",\"token\":N} is true while "
+                "that lock is held with the fencing token N. "
+                "docs/reference/cli.md lists all fields.",
      .example = "vxc txn transfer.json\n"
                 "echo '{\"then\":[{\"op\":\"counter add\",\"counter\":\"orders\",\"delta\":1}]}' | "
                 "vxc txn",

@@ -174,6 +174,16 @@ static int read_relation(struct vxc_txn *t, struct place at, const json_t *objec
                : need_bytes(t, at, object, relation->name, &c->expected);
 }
 
+static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condition)
+{
+    if (t->compares_count == VXC_TRANSACTION_OPS_MAX) {
+        return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "too many conditions: the limit is %u",
+                            VXC_TRANSACTION_OPS_MAX);
+    }
+    t->compares[t->compares_count++] = *condition;
+    return 0;
+}
+
 /* Each relation becomes a condition of its own: all of them have to hold. */
 static int read_relations(struct vxc_txn *t, struct place at, const json_t *object,
                           const struct vxc_condition_on *of)
@@ -184,16 +194,13 @@ static int read_relations(struct vxc_txn *t, struct place at, const json_t *obje
         if (!is_of(&relations[i], of->target) || !is_there(object, relations[i].name)) {
             continue;
         }
-        if (t->compares_count == VXC_TRANSACTION_OPS_MAX) {
-            return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "too many conditions: the limit is %u",
-                                VXC_TRANSACTION_OPS_MAX);
-        }
-        t->compares[t->compares_count] = *of;
-        const int rv = read_relation(t, at, object, &relations[i], &t->compares[t->compares_count]);
+        struct vxc_condition_on condition = *of;
+        int rv = read_relation(t, at, object, &relations[i], &condition);
+
+        rv = rv != 0 ? rv : add_condition(t, &condition);
         if (rv != 0) {
             return rv;
         }
-        t->compares_count++;
     }
     if (t->compares_count > before) {
         return 0;
@@ -205,6 +212,20 @@ static int read_relations(struct vxc_txn *t, struct place at, const json_t *obje
                        ? "missing comparison: expected \"exists\" or"
                        : "missing comparison: expected \"equal\", \"not_equal\", \"less\" or",
                    of->target == VXC_CALL_COUNTER_GET ? "greater" : "absent");
+}
+
+static int read_lock_condition(struct vxc_txn *t, struct place at, const json_t *object)
+{
+    static const struct words words = {{"lock", "lock64", "token"}, 3};
+    struct vxc_condition_on held = {.target = VXC_CALL_LOCK_GET, .condition = VXC_IF_EQUAL};
+    int rv = refuse_others(t, at, object, &words);
+
+    rv = rv != 0 ? rv : need_bytes(t, at, object, "lock", &held.name);
+    rv = rv != 0 ? rv : need_number(t, at, object, "token", &held.number);
+    if (rv == 0 && held.number <= 0) {
+        return fail_at(t, at, "token", "expected a positive fencing token in field", "token");
+    }
+    return rv != 0 ? rv : add_condition(t, &held);
 }
 
 static int read_condition(struct vxc_txn *t, struct place at, const json_t *object)
@@ -223,8 +244,10 @@ static int read_condition(struct vxc_txn *t, struct place at, const json_t *obje
         allow(&words, "value"), allow(&words, "value64");
     } else if (is_there(object, "counter")) {
         allow(&words, "counter"), allow(&words, "counter64");
+    } else if (is_there(object, "lock")) {
+        return read_lock_condition(t, at, object);
     } else {
-        return fail_at(t, at, NULL, "missing field \"map\", \"set\" or", "counter");
+        return fail_at(t, at, NULL, "missing field \"map\", \"set\", \"counter\" or", "lock");
     }
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
         if (is_of(&relations[i], of.target)) {
