@@ -5,27 +5,41 @@ final class CallMode {
     final long timeoutMs;
     final boolean stale;
     final boolean direct;
+    /** The only session in which a write may be sent; 0 for any. */
+    final long session;
+    /** The condition of a write; {@code null} for none. */
+    final Fence fence;
 
     /** Linearizable calls that complete on the client's executor. */
     CallMode(long timeoutMs) {
-        this(timeoutMs, false, false);
+        this(timeoutMs, false, false, 0, null);
     }
 
-    private CallMode(long timeoutMs, boolean stale, boolean direct) {
+    private CallMode(long timeoutMs, boolean stale, boolean direct, long session, Fence fence) {
         this.timeoutMs = timeoutMs;
         this.stale = stale;
         this.direct = direct;
+        this.session = session;
+        this.fence = fence;
     }
 
     CallMode withTimeout(long otherMs) {
-        return new CallMode(otherMs, stale, direct);
+        return new CallMode(otherMs, stale, direct, session, fence);
     }
 
     CallMode withStale(boolean allowed) {
-        return new CallMode(timeoutMs, allowed, direct);
+        return new CallMode(timeoutMs, allowed, direct, session, fence);
     }
 
     CallMode withDirect() {
-        return new CallMode(timeoutMs, stale, true);
+        return new CallMode(timeoutMs, stale, true, session, fence);
+    }
+
+    CallMode withSession(long id) {
+        return id == session ? this : new CallMode(timeoutMs, stale, direct, id, fence);
+    }
+
+    CallMode withFence(Fence condition) {
+        return condition == fence ? this : new CallMode(timeoutMs, stale, direct, session, condition);
     }
 }

@@ -21,7 +21,8 @@ class ClientCall<T> extends Call {
     long queuedNs; // when it began to wait for its turn
 
     ClientCall(VxcClient client, Message request, CallMode mode, Function<Message, T> decode) {
-        super(request, mode.timeoutMs, mode.stale);
+        super(mode.fence == null ? request : mode.fence.enclose(request), mode.timeoutMs, mode.stale);
+        session = mode.session;
         this.client = client;
         this.mode = mode;
         this.decode = decode;
@@ -44,7 +45,8 @@ class ClientCall<T> extends Call {
     }
 
     @Override
-    protected void failed(VxcException failure) {
+    protected void failed(VxcException cause) {
+        VxcException failure = mode.fence == null ? cause : mode.fence.explain(cause);
         client.ended(this, failure);
         client.dispatch(() -> future.completeExceptionally(failure));
     }

@@ -60,14 +60,29 @@ public abstract class Handle<H extends Handle<H>> {
         return with(mode.withDirect());
     }
 
+    /**
+     * Returns a copy of this handle whose writes fail with {@code ESESSION} unless this is the client's current
+     * session. Use it for a series of writes that must not continue in a later session. Reads are not affected.
+     *
+     * @param session a session id, or 0 for the default behavior
+     */
+    public H inSession(long session) {
+        return with(mode.withSession(session));
+    }
+
     /** Arguments over a bound fail the stage, not the caller. */
     <T> CompletionStage<T> call(Supplier<Message> request, Function<Message, T> decode) {
         try {
             checkName();
-            return client.submit(new ClientCall<>(client, request.get(), mode, decode));
+            Message message = request.get();
+            return client.submit(new ClientCall<>(client, message, modeOf(message), decode));
         } catch (VxcException tooBig) {
             return client.failed(tooBig);
         }
+    }
+
+    CallMode modeOf(Message request) {
+        return mode;
     }
 
     void checkName() {

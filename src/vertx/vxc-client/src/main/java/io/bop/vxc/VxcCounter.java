@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
  * A 64-bit counter that wraps on overflow. A counter that does not exist reads as 0. Within a session, an addition
  * takes effect exactly once, even if the connection fails. See {@link Handle} for how calls complete.
  */
-public final class VxcCounter extends Handle<VxcCounter> {
+public final class VxcCounter extends DataHandle<VxcCounter> {
     VxcCounter(VxcClient client, byte[] name, CallMode mode) {
         super(client, name, mode);
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
  * exist reads as empty. Values are compared byte by byte. TTLs are in milliseconds and must be positive; an entry may
  * expire slightly late, but never early. See {@link Handle} for how calls complete.
  */
-public final class VxcMap extends Handle<VxcMap> {
+public final class VxcMap extends DataHandle<VxcMap> {
     VxcMap(VxcClient client, byte[] name, CallMode mode) {
         super(client, name, mode);
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
  * A replicated multimap, in which each key has a set of values. Like a {@link VxcMap}, it is created by the first
  * write. See {@link Handle} for how calls complete.
  */
-public final class VxcMultimap extends Handle<VxcMultimap> {
+public final class VxcMultimap extends DataHandle<VxcMultimap> {
     VxcMultimap(VxcClient client, byte[] name, CallMode mode) {
         super(client, name, mode);
     }

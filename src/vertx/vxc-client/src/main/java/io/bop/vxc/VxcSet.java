@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
  * A replicated set, ordered by value. Like a {@link VxcMap}, it is created by the first write. See {@link Handle} for
  * how calls complete.
  */
-public final class VxcSet extends Handle<VxcSet> {
+public final class VxcSet extends DataHandle<VxcSet> {
     VxcSet(VxcClient client, byte[] name, CallMode mode) {
         super(client, name, mode);
     }

@@ -1,0 +1,40 @@
+package io.bop.vxc;
+
+import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
+import io.bop.vxc.wire.Part;
+import java.util.Collections;
+import java.util.Objects;
+
+/** The condition of a fenced write: a lock is held with a token. Only the server evaluates it. Immutable. */
+final class Fence {
+    private final String lock;
+    private final long token;
+
+    Fence(String lock, long token) {
+        if (token <= 0) {
+            throw new IllegalArgumentException("invalid fencing token " + token + ": pass HeldLock.token()");
+        }
+        this.lock = Objects.requireNonNull(lock, "lock");
+        this.token = token;
+    }
+
+    /** The response has the same field names as that of the write. */
+    Message enclose(Message write) {
+        return new Message(Kind.FENCED_WRITE, Arguments.name(lock), token, Collections.singletonList(Part.of(write)));
+    }
+
+    /** Adds what the server's error lacks. */
+    VxcException explain(VxcException failure) {
+        switch (failure.error()) {
+            case ENOTHELD:
+                return VxcException.failed(VxcError.ENOTHELD, "the write had no effect, because the lock \"" + lock
+                        + "\" is not held with the fencing token " + token + "; acquire it again");
+            case EKIND:
+                return VxcException.failed(VxcError.EUNSUPPORTED, "a condition on a lock needs release 0.4.0 or later,"
+                        + " but the server is older: upgrade all members (see vxc status)");
+            default:
+                return failure;
+        }
+    }
+}
