@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import example.Clustered;
+import example.Fenced;
 import example.Health;
 import example.Listeners;
 import example.Records;
@@ -92,6 +93,13 @@ class ExamplesIT {
             assertTrue(Wait.of(registered));
             return null;
         });
+    }
+
+    @Test
+    void fencedUpdatesAreNotLost() {
+        Object stock = with(Clustered.given(), vertx -> of(Future.all(Fenced.restock(vertx), Fenced.restock(vertx))
+                .compose(both -> vertx.sharedData().getAsyncMap("stock")).compose(map -> map.remove("tea"))));
+        assertEquals(2, stock);
     }
 
     @Test

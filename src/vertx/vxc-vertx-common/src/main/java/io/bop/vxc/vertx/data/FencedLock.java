@@ -40,6 +40,14 @@ public final class FencedLock implements Lock {
         return held.token();
     }
 
+    /** Returns a view of the cluster's shared data whose writes take effect only while this lock is held. */
+    public FencedData sharedData() {
+        if (node == null) {
+            throw new IllegalStateException("this lock has no shared data: get it from SharedData.getLock");
+        }
+        return new FencedData(node, held);
+    }
+
     /** Returns false once the lock is released or known to be lost. True is no guarantee; rely on the token. */
     public boolean isHeld() {
         return held.isHeld();

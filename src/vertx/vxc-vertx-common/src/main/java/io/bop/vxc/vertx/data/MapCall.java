@@ -3,7 +3,6 @@ package io.bop.vxc.vertx.data;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.bop.vxc.VxcMap;
-import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.VertxException;
 import java.util.concurrent.CompletionStage;
@@ -20,8 +19,8 @@ final class MapCall extends ObjectCall<VxcMap> {
     private final Executor caller;
 
     /** @param caller runs a task on the caller's context or thread */
-    MapCall(ClusterNode node, String name, Values values, Classes classes, Executor caller) {
-        super(node, client -> client.map(name).direct(), values::encode, classes);
+    MapCall(DataAccess access, String name, Values values, Classes classes, Executor caller) {
+        super(access, client -> client.map(name), values::encode, classes);
         this.name = name;
         this.values = values;
         this.caller = caller;

@@ -1,9 +1,9 @@
 package io.bop.vxc.vertx.data;
 
+import io.bop.vxc.DataHandle;
 import io.bop.vxc.Entry;
 import io.bop.vxc.Page;
 import io.bop.vxc.VxcClient;
-import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.Future;
@@ -21,20 +21,20 @@ import java.util.function.Supplier;
  *
  * @param <H> the client's handle of the object
  */
-class ObjectCall<H> {
+class ObjectCall<H extends DataHandle<H>> {
     /** A request with a key and a value. */
     interface Pair<H, T> {
         CompletionStage<T> send(H handle, byte[] key, byte[] value);
     }
 
-    private final ClusterNode node;
+    private final DataAccess access;
     private final Function<VxcClient, H> handle;
     private final Function<Object, byte[]> encoder;
     private final Classes classes;
     private Consumer<byte[]> submitted = key -> { };
 
-    ObjectCall(ClusterNode node, Function<VxcClient, H> handle, Function<Object, byte[]> encoder, Classes classes) {
-        this.node = node;
+    ObjectCall(DataAccess access, Function<VxcClient, H> handle, Function<Object, byte[]> encoder, Classes classes) {
+        this.access = access;
         this.handle = handle;
         this.encoder = encoder;
         this.classes = classes;
@@ -66,7 +66,7 @@ class ObjectCall<H> {
     }
 
     <T> CompletionStage<T> send(Function<H, CompletionStage<T>> request) {
-        return node.inSession(client -> request.apply(handle.apply(client)));
+        return access.send(handle, request);
     }
 
     <T, R> CompletionStage<Supplier<R>> send(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
@@ -90,7 +90,7 @@ class ObjectCall<H> {
 
     /** The future also fails with what the operation throws. */
     <T> Future<T> run(Supplier<CompletionStage<Supplier<T>>> operation) {
-        return Contexts.future(node.vertx(), Stages.of(operation), this::withClasses);
+        return Contexts.future(access.node.vertx(), Stages.of(operation), this::withClasses);
     }
 
     <T, R> Future<R> run(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
@@ -104,7 +104,7 @@ class ObjectCall<H> {
 
     /** @param scan requests the page at a cursor; {@code null} is the first */
     <T> ReadStream<T> stream(BiFunction<H, byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
-        return new ScanStream<>(node.vertx().getOrCreateContext(), cursor -> send(to -> scan.apply(to, cursor)),
-                row -> withClasses(() -> decode.apply(row)));
+        return new ScanStream<>(access.node.vertx().getOrCreateContext(),
+                cursor -> send(to -> scan.apply(to, cursor)), row -> withClasses(() -> decode.apply(row)));
     }
 }

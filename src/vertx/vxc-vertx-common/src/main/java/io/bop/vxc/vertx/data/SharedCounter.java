@@ -11,11 +11,19 @@ import java.util.function.Function;
 /** A cluster-wide counter. It is linearizable and durable, and each change takes effect exactly once. Thread-safe. */
 public final class SharedCounter implements Counter {
     private final ClusterNode node;
+    private final DataAccess access;
     private final String name;
 
     public SharedCounter(ClusterNode node, String name) {
         this.node = node;
+        this.access = new DataAccess(node);
         this.name = name;
+    }
+
+    SharedCounter(SharedCounter source, DataAccess access) {
+        this.access = access;
+        node = source.node;
+        name = source.name;
     }
 
     /**
@@ -37,12 +45,12 @@ public final class SharedCounter implements Counter {
      * creates it again.
      */
     public Future<Boolean> remove() {
-        return call(VxcCounter::destroy);
+        return write(VxcCounter::destroy);
     }
 
     @Override
     public Future<Long> get() {
-        return call(VxcCounter::get);
+        return call(access, VxcCounter::get);
     }
 
     @Override
@@ -62,20 +70,24 @@ public final class SharedCounter implements Counter {
 
     @Override
     public Future<Long> addAndGet(long value) {
-        return call(counter -> counter.addAndGet(value));
+        return write(counter -> counter.addAndGet(value));
     }
 
     @Override
     public Future<Long> getAndAdd(long value) {
-        return call(counter -> counter.getAndAdd(value));
+        return write(counter -> counter.getAndAdd(value));
     }
 
     @Override
     public Future<Boolean> compareAndSet(long expected, long value) {
-        return call(counter -> counter.compareAndSet(expected, value));
+        return write(counter -> counter.compareAndSet(expected, value));
     }
 
-    private <T> Future<T> call(Function<VxcCounter, CompletionStage<T>> call) {
-        return Contexts.future(node.vertx(), node.inSession(client -> call.apply(client.counter(name).direct())));
+    private <T> Future<T> write(Function<VxcCounter, CompletionStage<T>> call) {
+        return call(access.forWrite(), call);
+    }
+
+    private <T> Future<T> call(DataAccess via, Function<VxcCounter, CompletionStage<T>> call) {
+        return Contexts.future(node.vertx(), via.send(client -> client.counter(name), call));
     }
 }

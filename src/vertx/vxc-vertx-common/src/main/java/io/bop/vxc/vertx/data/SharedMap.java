@@ -43,20 +43,34 @@ import java.util.function.Supplier;
  */
 public final class SharedMap<K, V> implements AsyncMap<K, V> {
     private final ClusterNode node;
+    private final DataAccess access;
     private final String name;
     private final Values values;
     private final Contents<K, V> contents;
-    private final Classes classes = Classes.ofCaller();
+    private final Classes classes;
     private final NearCacheConfig nearCache; // null: none
     private final DefaultTtl defaultTtl;
 
     public SharedMap(ClusterNode node, String name, Values values) {
         this.node = node;
+        this.access = new DataAccess(node);
         this.name = name;
+        this.classes = Classes.ofCaller();
         this.values = values;
         this.contents = new Contents<>(name, values);
         this.nearCache = node.config().nearCache(name);
         this.defaultTtl = new DefaultTtl(node.config().defaultTtlMs(name));
+    }
+
+    SharedMap(SharedMap<K, V> source, DataAccess access) {
+        this.access = access;
+        node = source.node;
+        name = source.name;
+        values = source.values;
+        contents = source.contents;
+        classes = source.classes;
+        nearCache = source.nearCache;
+        defaultTtl = source.defaultTtl;
     }
 
     /**
@@ -97,10 +111,11 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
             ((Probe) key).receiver = this;
             return Future.succeededFuture();
         }
-        if (nearCache == null) {
+        if (nearCache == null || access.isFenced()) {
             return getUncached(key);
         }
-        return run(call -> {
+        MapCall call = newCall();
+        return call.run(() -> {
             byte[] keyBytes = call.encode(key);
             return node.nearCaches().get(name, nearCache, keyBytes, () -> call.send(map -> map.get(keyBytes)))
                     .thenApply(value -> () -> contents.value(keyBytes, value));
@@ -226,7 +241,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> clear() {
-        Future<Void> cleared = newCall().run(VxcMap::clear, count -> null);
+        Future<Void> cleared = newCall(access.forWrite()).run(VxcMap::clear, count -> null);
         invalidate(null);
         return cleared;
     }
@@ -333,10 +348,9 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * could cache the old value in between.
      */
     private <T> Future<T> change(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
-        return run(call -> {
-            call.onSubmitted(this::invalidate);
-            return operation.apply(call);
-        });
+        MapCall call = newCall(access.forWrite());
+        call.onSubmitted(this::invalidate);
+        return call.run(() -> operation.apply(call));
     }
 
     /** @param key {@code null} for all keys */
@@ -346,13 +360,12 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         }
     }
 
-    private <T> Future<T> run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
-        MapCall call = newCall();
-        return call.run(() -> operation.apply(call));
+    private MapCall newCall() {
+        return newCall(access);
     }
 
-    private MapCall newCall() {
+    private MapCall newCall(DataAccess via) {
         Context context = node.vertx().getOrCreateContext();
-        return new MapCall(node, name, values, classes.behindCaller(), task -> Contexts.run(context, task));
+        return new MapCall(via, name, values, classes.behindCaller(), task -> Contexts.run(context, task));
     }
 }

@@ -21,38 +21,50 @@ import java.util.stream.Collectors;
  */
 public final class SharedMultimap<K, V> {
     private final ClusterNode node;
+    private final DataAccess access;
     private final String name;
     private final Elements elements;
     private final Contents<K, V> contents;
-    private final Classes classes = Classes.ofCaller();
+    private final Classes classes;
 
     public SharedMultimap(ClusterNode node, String name, Values values) {
         this.node = node;
+        this.access = new DataAccess(node);
         this.name = name;
+        this.classes = Classes.ofCaller();
         elements = new Elements(values);
         contents = new Contents<>(Contents.Kind.MULTIMAP, name, values);
+    }
+
+    SharedMultimap(SharedMultimap<K, V> source, DataAccess access) {
+        this.access = access;
+        node = source.node;
+        name = source.name;
+        elements = source.elements;
+        contents = source.contents;
+        classes = source.classes;
     }
 
     // ---- writes ----
 
     /** Adds the value to the key, and returns whether that entry is new. */
     public Future<Boolean> put(K key, V value) {
-        return onEntry(key, value, VxcMultimap::put);
+        return onEntry(write(), key, value, VxcMultimap::put);
     }
 
     /** Removes the value from the key, and returns whether that entry existed. */
     public Future<Boolean> remove(K key, V value) {
-        return onEntry(key, value, VxcMultimap::remove);
+        return onEntry(write(), key, value, VxcMultimap::remove);
     }
 
     /** Removes all values of the key atomically, and returns their number. */
     public Future<Integer> removeKey(K key) {
-        return call().run(key, VxcMultimap::removeKey, (keyBytes, count) -> ObjectCall.count(count));
+        return write().run(key, VxcMultimap::removeKey, (keyBytes, count) -> ObjectCall.count(count));
     }
 
     /** Removes all entries atomically. */
     public Future<Void> clear() {
-        return call().run(VxcMultimap::clear, count -> null);
+        return write().run(VxcMultimap::clear, count -> null);
     }
 
     // ---- reads ----
@@ -62,7 +74,7 @@ public final class SharedMultimap<K, V> {
     }
 
     public Future<Boolean> containsEntry(K key, V value) {
-        return onEntry(key, value, VxcMultimap::containsEntry);
+        return onEntry(call(), key, value, VxcMultimap::containsEntry);
     }
 
     /** Returns the number of entries (key-value pairs). */
@@ -119,13 +131,20 @@ public final class SharedMultimap<K, V> {
 
     // ---- calls ----
 
-    private Future<Boolean> onEntry(K key, V value, ObjectCall.Pair<VxcMultimap, Boolean> request) {
-        ObjectCall<VxcMultimap> call = call();
+    private Future<Boolean> onEntry(ObjectCall<VxcMultimap> call, K key, V value,
+            ObjectCall.Pair<VxcMultimap, Boolean> request) {
         return call.run(() -> call.send(key, value, request, (keyBytes, found) -> found));
     }
 
     private ObjectCall<VxcMultimap> call() {
-        return new ObjectCall<>(node, client -> client.multimap(name).direct(), elements::encode,
-                classes.behindCaller());
+        return call(access);
+    }
+
+    private ObjectCall<VxcMultimap> write() {
+        return call(access.forWrite());
+    }
+
+    private ObjectCall<VxcMultimap> call(DataAccess via) {
+        return new ObjectCall<>(via, client -> client.multimap(name), elements::encode, classes.behindCaller());
     }
 }

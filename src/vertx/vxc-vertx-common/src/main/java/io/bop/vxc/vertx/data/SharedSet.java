@@ -20,31 +20,43 @@ import java.util.Set;
  */
 public final class SharedSet<E> {
     private final ClusterNode node;
+    private final DataAccess access;
     private final String name;
     private final Elements elements;
     private final Contents<E, Void> contents;
-    private final Classes classes = Classes.ofCaller();
+    private final Classes classes;
 
     public SharedSet(ClusterNode node, String name, Values values) {
         this.node = node;
+        this.access = new DataAccess(node);
         this.name = name;
+        this.classes = Classes.ofCaller();
         elements = new Elements(values);
         contents = new Contents<>(Contents.Kind.SET, name, values);
     }
 
+    SharedSet(SharedSet<E> source, DataAccess access) {
+        this.access = access;
+        node = source.node;
+        name = source.name;
+        elements = source.elements;
+        contents = source.contents;
+        classes = source.classes;
+    }
+
     /** Adds the element, and returns whether it is new. */
     public Future<Boolean> add(E element) {
-        return call().run(element, VxcSet::add, (bytes, added) -> added);
+        return write().run(element, VxcSet::add, (bytes, added) -> added);
     }
 
     /** Removes the element, and returns whether it was present. */
     public Future<Boolean> remove(E element) {
-        return call().run(element, VxcSet::remove, (bytes, removed) -> removed);
+        return write().run(element, VxcSet::remove, (bytes, removed) -> removed);
     }
 
     /** Removes all elements atomically. */
     public Future<Void> clear() {
-        return call().run(VxcSet::clear, count -> null);
+        return write().run(VxcSet::clear, count -> null);
     }
 
     public Future<Boolean> contains(E element) {
@@ -74,6 +86,14 @@ public final class SharedSet<E> {
     }
 
     private ObjectCall<VxcSet> call() {
-        return new ObjectCall<>(node, client -> client.set(name).direct(), elements::encode, classes.behindCaller());
+        return call(access);
+    }
+
+    private ObjectCall<VxcSet> write() {
+        return call(access.forWrite());
+    }
+
+    private ObjectCall<VxcSet> call(DataAccess via) {
+        return new ObjectCall<>(via, client -> client.set(name), elements::encode, classes.behindCaller());
     }
 }

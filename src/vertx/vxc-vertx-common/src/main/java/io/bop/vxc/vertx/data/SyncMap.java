@@ -10,6 +10,7 @@ import java.util.AbstractMap;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
@@ -34,19 +35,35 @@ import java.util.function.UnaryOperator;
  * iterators read the map page by page and are weakly consistent. Keys and values must not be null.
  */
 public final class SyncMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
+    /** Vert.x writes it for high availability, whatever locks the application holds. */
+    private static final String VERTX_HA_MAP = "__vertx.haInfo";
+
     private final ClusterNode node;
+    private final DataAccess access;
     private final String name;
     private final Values values;
     private final Contents<K, V> contents;
-    private final Classes classes = Classes.ofCaller();
+    private final Classes classes;
     private final DefaultTtl defaultTtl;
 
     public SyncMap(ClusterNode node, String name, Values values) {
         this.node = node;
+        this.access = name.equals(VERTX_HA_MAP) ? DataAccess.inAnySession(node) : new DataAccess(node);
         this.name = name;
+        this.classes = Classes.ofCaller();
         this.values = values;
         this.contents = new Contents<>(name, values);
         this.defaultTtl = new DefaultTtl(node.config().defaultTtlMs(name));
+    }
+
+    SyncMap(SyncMap<K, V> source, DataAccess access) {
+        this.access = access;
+        node = source.node;
+        name = source.name;
+        values = source.values;
+        contents = source.contents;
+        classes = source.classes;
+        defaultTtl = source.defaultTtl;
     }
 
     // ---- single requests ----
@@ -64,18 +81,23 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     @Override
     public V put(K key, V value) {
         node.haInfoPut(name, key, value);
-        return run(call -> call.send(key, value, defaultTtl::getAndPut, contents::before));
+        return forWrite().run(call -> call.send(key, value, defaultTtl::getAndPut, contents::before));
+    }
+
+    @Override
+    public void putAll(Map<? extends K, ? extends V> entries) {
+        entries.forEach(forWrite()::put);
     }
 
     @Override
     public V remove(Object key) {
         node.haInfoPut(name, key, null);
-        return query(call -> call.send(key, VxcMap::remove, contents::before));
+        return forWrite().query(call -> call.send(key, VxcMap::remove, contents::before));
     }
 
     @Override
     public void clear() {
-        send(VxcMap::clear);
+        forWrite().send(VxcMap::clear);
     }
 
     @Override
@@ -85,24 +107,24 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     @Override
     public V putIfAbsent(K key, V value) {
-        return run(call -> call.send(key, value, defaultTtl::putIfAbsent, contents::value));
+        return forWrite().run(call -> call.send(key, value, defaultTtl::putIfAbsent, contents::value));
     }
 
     @Override
     public V replace(K key, V value) {
-        return run(call -> call.send(key, value, defaultTtl::replace, contents::before));
+        return forWrite().run(call -> call.send(key, value, defaultTtl::replace, contents::before));
     }
 
     // ---- conditional writes ----
 
     @Override
     public boolean remove(Object key, Object value) {
-        return query(call -> call.ifMatches(key, value, VxcMap::removeIf));
+        return forWrite().query(call -> call.ifMatches(key, value, VxcMap::removeIf));
     }
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
-        return run(call -> {
+        return forWrite().run(call -> {
             byte[] bytes = call.encode(newValue);
             return call.ifMatches(key, oldValue,
                     (map, keyBytes, old) -> defaultTtl.replaceIf(map, keyBytes, old, bytes));
@@ -112,7 +134,16 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     @Override
     public V compute(K key, BiFunction<? super K, ? super V, ? extends V> function) {
         Objects.requireNonNull(function, "function");
-        return update(encode(key), old -> function.apply(key, old));
+        return forWrite().update(encode(key), old -> function.apply(key, old));
+    }
+
+    @Override
+    public V computeIfAbsent(K key, Function<? super K, ? extends V> function) {
+        return forWrite().insert(key, function);
+    }
+
+    private V insert(K key, Function<? super K, ? extends V> function) {
+        return ConcurrentMap.super.computeIfAbsent(key, function);
     }
 
     @Override
@@ -131,9 +162,11 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     @Override
     public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         Objects.requireNonNull(function, "function");
+        SyncMap<K, V> writer = forWrite();
         rows(Rows.KEYS).forEachRemaining(row -> {
             K key = key(row);
-            update(row.key(), old -> old == null ? null : Objects.requireNonNull(function.apply(key, old), "result"));
+            writer.update(row.key(),
+                    old -> old == null ? null : Objects.requireNonNull(function.apply(key, old), "result"));
         });
     }
 
@@ -238,6 +271,11 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     // ---- calls ----
 
+    /** Returns the map to use for all steps of one write; see {@link DataAccess#forWrite}. */
+    SyncMap<K, V> forWrite() {
+        return new SyncMap<>(this, access.forWrite());
+    }
+
     private <T> T withClasses(Supplier<T> work) {
         return classes.behindCaller().with(work);
     }
@@ -265,7 +303,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
             throw new IllegalStateException("the map " + name + " blocks and cannot be used on the dispatcher thread");
         }
         BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
-        MapCall call = new MapCall(node, name, values, classes.behindCaller(), steps::add);
+        MapCall call = new MapCall(access, name, values, classes.behindCaller(), steps::add);
         CompletableFuture<Supplier<T>> stage = Stages.unwrapped(operation.apply(call));
         stage.whenComplete((reply, failure) -> steps.add(() -> { }));
         try {

@@ -30,7 +30,7 @@ final class SyncViews<K, V> {
         this.map = map;
     }
 
-    Set<K> keys() {
+    SetView<K> keys() {
         return new SetView<K>() {
             @Override
             public Iterator<K> iterator() {
@@ -45,6 +45,22 @@ final class SyncViews<K, V> {
             @Override
             public boolean remove(Object key) {
                 return map.remove(key) != null;
+            }
+
+            @Override
+            public boolean removeIf(Predicate<? super K> filter) {
+                return removeKeys(filter);
+            }
+
+            @Override
+            public boolean removeAll(Collection<?> keys) {
+                return new SyncViews<>(map.forWrite()).keys().removeEach(keys);
+            }
+
+            @Override
+            public boolean retainAll(Collection<?> keys) {
+                Objects.requireNonNull(keys);
+                return removeIf(key -> !keys.contains(key));
             }
         };
     }
@@ -113,7 +129,8 @@ final class SyncViews<K, V> {
 
             @Override
             public boolean remove(Object value) {
-                return anyRowWith(value, SyncViews.this::removeUnchanged);
+                SyncMap<K, V> writer = map.forWrite();
+                return anyRowWith(value, row -> removeUnchanged(writer, row));
             }
 
             @Override
@@ -155,16 +172,29 @@ final class SyncViews<K, V> {
 
     private <T> boolean removeRows(Function<Entry, T> decode, Predicate<? super T> filter) {
         Objects.requireNonNull(filter, "filter");
+        SyncMap<K, V> writer = map.forWrite();
         boolean removed = false;
         for (Iterator<Entry> rows = map.rows(Rows.ENTRIES); rows.hasNext();) {
             Entry row = rows.next();
-            removed |= filter.test(decode.apply(row)) && removeUnchanged(row);
+            removed |= filter.test(decode.apply(row)) && removeUnchanged(writer, row);
         }
         return removed;
     }
 
-    private boolean removeUnchanged(Entry row) {
-        return map.swap(row.key(), row.value(), null);
+    private boolean removeKeys(Predicate<? super K> filter) {
+        Objects.requireNonNull(filter, "filter");
+        boolean removed = false;
+        for (Iterator<K> keys = map.forWrite().keySet().iterator(); keys.hasNext();) {
+            if (filter.test(keys.next())) {
+                keys.remove();
+                removed = true;
+            }
+        }
+        return removed;
+    }
+
+    private boolean removeUnchanged(SyncMap<K, V> writer, Entry row) {
+        return writer.swap(row.key(), row.value(), null);
     }
 
     private <T> Iterator<T> iterate(Rows what, Function<Entry, T> decode) {
@@ -189,13 +219,18 @@ final class SyncViews<K, V> {
                     throw new IllegalStateException("remove() must follow a call to next()");
                 }
                 byte[] key = last.key();
-                map.send(stored -> stored.delete(key));
+                map.forWrite().send(stored -> stored.delete(key));
                 last = null;
             }
         };
     }
 
-    private abstract class SetView<T> extends AbstractSet<T> {
+    abstract class SetView<T> extends AbstractSet<T> {
+        /** Iterates over the smaller of the two collections. */
+        boolean removeEach(Collection<?> elements) {
+            return super.removeAll(elements);
+        }
+
         @Override
         public Spliterator<T> spliterator() {
             return Spliterators.spliteratorUnknownSize(iterator(), CHARACTERISTICS | Spliterator.DISTINCT);
@@ -224,7 +259,7 @@ final class SyncViews<K, V> {
 
         @Override
         public V setValue(V value) {
-            map.store(key, map.encode(value));
+            map.forWrite().store(key, map.encode(value));
             return super.setValue(value);
         }
 

@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.HeldLock;
+import io.bop.vxc.vertx.data.FencedData;
 import io.vertx.core.Future;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,6 +29,14 @@ public final class Leadership {
      */
     public long fencingToken() {
         return lock.token();
+    }
+
+    /**
+     * Returns a view of the cluster's shared data whose writes take effect only until another leader can be elected.
+     * A singleton that is stopped in an orderly way can therefore still write in its {@code stop} method.
+     */
+    public FencedData sharedData() {
+        return new FencedData(node, lock);
     }
 
     /**
