@@ -55,6 +55,13 @@ public interface ClientListener {
     default void lockLost(String name, long token, String reason) {
     }
 
+    /**
+     * Called after a reconnect if the session is alive, but the server has removed its registrations because of
+     * {@link VxcOptions#withdrawRegistrationsMs} or {@link VxcOptions#locksOutlastGrace}. Add them again.
+     */
+    default void registrationsWithdrawn() {
+    }
+
     /** Called when events were missed, so watched data must be read again. Each watch is notified as well. */
     default void resync(long index) {
     }

@@ -20,6 +20,16 @@ final class Notices implements CoreListener {
     }
 
     @Override
+    public void serverChanged(ServerInfo server) {
+        client.server(server);
+    }
+
+    @Override
+    public void registrationsWithdrawn() {
+        client.tell(ClientListener::registrationsWithdrawn);
+    }
+
+    @Override
     public void disconnected(String reason) {
         client.tell(listener -> listener.disconnected(reason));
     }

@@ -84,6 +84,8 @@ public final class VxcClient implements AutoCloseable {
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
         core.setKeepLostLocks(true); // each HeldLock decides
+        core.setWithdrawMs(options.withdrawRegistrationsMs);
+        core.setLocksOutlastGrace(options.locksOutlastGrace);
         core.setMaxStalenessMs(options.maxStalenessMs);
         memory = options.memory == null ? new ClusterMemory() : options.memory;
         router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random, memory);

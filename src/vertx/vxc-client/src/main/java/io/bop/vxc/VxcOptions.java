@@ -22,6 +22,8 @@ public final class VxcOptions {
     long timeoutMs = 5000;
     long pingIntervalMs = 20_000;
     long closeGraceMs;
+    long withdrawRegistrationsMs;
+    boolean locksOutlastGrace;
     long maxStalenessMs;
     ClusterMemory memory; // null: the client has its own
     int queueMax;
@@ -47,6 +49,8 @@ public final class VxcOptions {
         timeoutMs = other.timeoutMs;
         pingIntervalMs = other.pingIntervalMs;
         closeGraceMs = other.closeGraceMs;
+        withdrawRegistrationsMs = other.withdrawRegistrationsMs;
+        locksOutlastGrace = other.locksOutlastGrace;
         maxStalenessMs = other.maxStalenessMs;
         memory = other.memory;
         queueMax = other.queueMax;
@@ -101,6 +105,29 @@ public final class VxcOptions {
             throw new IllegalArgumentException("invalid grace period: " + graceMs + " ms");
         }
         this.closeGraceMs = graceMs;
+        return this;
+    }
+
+    /**
+     * Sets whether a session that holds a lock outlasts its {@linkplain #closeGraceMs grace period}. It then only
+     * {@linkplain ClientListener#registrationsWithdrawn loses its registrations}, and expires after the session
+     * timeout. Requires {@link ServerInfo#hasSharedLockSessions}. Default: false.
+     */
+    public VxcOptions locksOutlastGrace(boolean outlast) {
+        this.locksOutlastGrace = outlast;
+        return this;
+    }
+
+    /**
+     * Sets how long after the connection closes the server {@linkplain ClientListener#registrationsWithdrawn removes
+     * the registrations} of a session that has not expired. Requires {@link ServerInfo#hasSharedLockSessions}. Default:
+     * 0, which leaves that to the grace period.
+     */
+    public VxcOptions withdrawRegistrationsMs(long delayMs) {
+        if (delayMs < 0 || delayMs > 0xffffffffL) {
+            throw new IllegalArgumentException("invalid withdrawal delay: " + delayMs + " ms");
+        }
+        this.withdrawRegistrationsMs = delayMs;
         return this;
     }
 

@@ -55,6 +55,23 @@ class HeldLockIT {
     }
 
     @Test
+    void anOutageReleasesALockOnlyOnceItsHolderHasAsked() {
+        Wait.of(holder.closeSession());
+        Wait.of(holder.openSession(5000));
+        HeldLock plain = Wait.of(holder.lock("plain").acquire(0)).get();
+        HeldLock observed = Wait.of(holder.lock("observed").acquire(0)).get();
+
+        server.kill();
+        Wait.of(observed.lost());
+        server.start();
+
+        assertTrue(Wait.of(other.lock("observed").acquire(Wait.HANG_MS)).isPresent());
+        assertFalse(Wait.of(other.lock("plain").acquire(0)).isPresent());
+        assertFalse(plain.isHeld());
+        assertTrue(Wait.of(other.lock("plain").acquire(Wait.HANG_MS)).isPresent());
+    }
+
+    @Test
     void aFailedReleaseIsFinalAndCompletesInTheBackground() {
         HeldLock lock = Wait.of(holder.lock("l").withTimeout(100).acquire(Wait.HANG_MS)).get();
         proxy.cutLoudly();
