@@ -85,6 +85,7 @@ final class AddressCache {
     }
 
     AddressList get(String address) {
+        sessions.assertDispatcher();
         Entry entry = entries.get(address);
         return entry == null || !entry.known ? null : entry.list;
     }
@@ -148,6 +149,7 @@ final class AddressCache {
     }
 
     private void invalidate(String address) {
+        sessions.assertDispatcher();
         Entry entry = entries.get(address);
         if (entry != null) {
             entry.current = false;
@@ -159,6 +161,7 @@ final class AddressCache {
     }
 
     private void synchronizeDue() {
+        sessions.assertDispatcher();
         if (synchronizing) {
             return; // a call has failed at once
         }

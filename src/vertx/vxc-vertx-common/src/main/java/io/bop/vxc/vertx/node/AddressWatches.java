@@ -52,6 +52,7 @@ final class AddressWatches {
 
     /** Completes once every later change of the address is delivered or reported as missed. May be repeated. */
     CompletionStage<Void> add(String address) {
+        sessions.assertDispatcher();
         if (single) {
             return addAll();
         }
@@ -102,6 +103,7 @@ final class AddressWatches {
     }
 
     private void removeUnwanted() {
+        sessions.assertDispatcher();
         while (removals < REMOVALS_MAX && !unwanted.isEmpty()) {
             Watch watch = unwanted.remove();
             removals++;

@@ -25,7 +25,7 @@ final class Answers {
     }
 
     /** Fails with the reason when there is no primary, or none that is heard. */
-    CompletionStage<byte[]> ask() {
+    private CompletionStage<byte[]> ask() {
         long timeMs = Math.min(ANSWER_MS_MAX, node.config().timeoutMs());
         return node.inSession(client -> client.nodes().withTimeout(timeMs).get(node.id()));
     }
@@ -37,10 +37,9 @@ final class Answers {
                 health.completeExceptionally(withAdvice(failure));
             }
         });
-        long timer = node.vertx().setTimer(HEALTH_MS_MAX, fired -> health.completeExceptionally(new VertxException(
-                "the cluster did not respond within " + HEALTH_MS_MAX
-                        + " ms: this node may have lost its cluster membership", true)));
-        health.whenComplete((done, failure) -> node.vertx().cancelTimer(timer));
+        Threads.after(HEALTH_MS_MAX, () -> node.dispatcher.execute(() -> health.completeExceptionally(
+                new VertxException("the cluster did not respond within " + HEALTH_MS_MAX
+                        + " ms: this node may have lost its cluster membership", true))));
         return health;
     }
 

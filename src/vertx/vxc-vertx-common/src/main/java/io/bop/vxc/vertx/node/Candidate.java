@@ -6,8 +6,6 @@ import io.bop.vxc.VxcLock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VertxException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,7 +37,7 @@ public final class Candidate {
     private volatile Leadership leadership; // until its verticle has stopped; or null
     private volatile boolean closing;
     // The following are used on the dispatcher.
-    private final List<Runnable> hooks = new ArrayList<>();
+    private Runnable removeHook = () -> { };
     private CompletableFuture<Void> cancelAcquire = new CompletableFuture<>();
     private boolean starting;
     private long pauseMs = PAUSE_MS_MIN;
@@ -74,15 +72,16 @@ public final class Candidate {
     /** The first attempt does not wait, so that the caller learns of a failure or of the first start. */
     CompletionStage<Candidate> open() {
         elections.dispatch(() -> {
-            hooks.add(node.onUndeploy(context, this::withdrawOnUndeploy));
-            // Vert.x 4 closes without undeploying a verticle that is still starting. This thread has no verticle.
-            hooks.add(node.onUndeploy(node.vertx().getOrCreateContext(), this::withdrawOnUndeploy));
+            if (context.deploymentID() != null) { // the close sequence covers the other contexts
+                removeHook = node.onUndeploy(context, () -> withdraw(node.config().sessionTimeoutMs()));
+            }
             campaign(0);
         });
         return opened;
     }
 
     private void campaign(long waitMs) {
+        node.dispatcher.assertHere();
         if (closing) {
             return;
         }
@@ -92,11 +91,9 @@ public final class Candidate {
                 cannotCampaign(failure);
             } else if (lock.isPresent()) {
                 lead(lock.get());
-            } else if (waitMs == 0) {
+            } else {
                 campaign(VxcLock.FOREVER);
                 opened.complete(this);
-            } else { // the session expired
-                campaignAfter(backoff.after(null));
             }
         });
     }
@@ -130,8 +127,8 @@ public final class Candidate {
         leadership = term;
         starting = true;
         log.info("this node leads election " + name + " with fencing token " + lock.token());
-        term.end.thenRun(() -> warnIfStuck(term));
-        lock.lost().thenRun(() -> node.urgentStops().add(term.stopped));
+        Stages.then(term.end, () -> warnIfStuck(term));
+        Stages.then(lock.lost(), () -> node.urgentStops().add(term.stopped));
         elections.whenDone(start(term), (id, failure) -> {
             starting = false;
             if (failure != null) {
@@ -142,7 +139,7 @@ public final class Candidate {
             opened.complete(this);
             CompletionStage<Void> gone = id == null ? null : elections.undeployment(id);
             if (gone != null) {
-                gone.thenRun(() -> term.end.complete("its verticle was undeployed"));
+                Stages.then(gone, () -> term.end.complete("its verticle was undeployed"));
             }
             elections.whenDone(term.end.thenComposeAsync(reason -> stop(id, gone), elections::dispatch),
                     (done, none) -> stopped(term, lock.lost().toCompletableFuture().isDone() ? 0 : PAUSE_MS_MIN));
@@ -188,7 +185,8 @@ public final class Candidate {
             elections.checkUndeployments();
         });
         // After one child has failed, Vert.x no longer waits for the others, so they get the usual time to stop.
-        gone.thenRun(() -> Threads.after(childFailed.get() ? ClusterNode.AHEAD_MS : 0, () -> stopped.complete(null)));
+        Stages.then(gone, () -> Threads.after(childFailed.get() ? NodeSession.AHEAD_MS : 0,
+                () -> stopped.complete(null)));
         return stopped;
     }
 
@@ -217,6 +215,12 @@ public final class Candidate {
 
     // ---- closing ----
 
+    /** A leader continues until it is withdrawn. */
+    void stopCampaigning() {
+        closing = true;
+        elections.dispatch(() -> cancelAcquire.complete(null));
+    }
+
     CompletionStage<Void> withdraw() {
         closing = true;
         endLeadership(); // now, so that isLeader is false when close returns
@@ -238,18 +242,18 @@ public final class Candidate {
     }
 
     /** A start cannot be interrupted, and one that never completes must not prevent Vert.x from closing. */
-    private CompletionStage<Void> withdrawOnUndeploy() {
+    CompletableFuture<Void> withdraw(long startMs) {
         CompletableFuture<Void> done = Stages.unwrapped(withdraw());
         elections.dispatch(() -> {
             if (starting) {
-                Threads.after(node.config().sessionTimeoutMs(), () -> done.complete(null));
+                Threads.after(startMs, () -> done.complete(null));
             }
         });
         return done;
     }
 
     private void finish() {
-        hooks.forEach(Runnable::run);
+        removeHook.run();
         elections.remove(this);
         opened.completeExceptionally(new VertxException("the campaign in election " + name + " was canceled because its"
                 + " verticle was undeployed or Vert.x closed", true));

@@ -42,7 +42,6 @@ public abstract class ClusterManagerBase {
     private String id; // guarded by this
     private Vertx owner; // guarded by this; null: no Vert.x has joined by this manager, or it has left
     private volatile ClusterNode node;
-    private volatile Farewell farewell;
     private volatile AddressCheck addressCheck;
 
     protected ClusterManagerBase(JsonObject config) {
@@ -68,7 +67,6 @@ public abstract class ClusterManagerBase {
             joining = new ClusterNode(getNodeId(), VxcConfig.load(given, givenContext), vertx, host);
             owner = vertx;
             node = joining;
-            farewell = new Farewell(joining);
             addressCheck = new AddressCheck(joining, host.log());
             joining.nodeListener(addressCheck);
             early.forEach(joining::nodeListener);
@@ -82,13 +80,13 @@ public abstract class ClusterManagerBase {
     /** Called when Vert.x starts to close. From then on, it does not wait for an unreachable cluster. */
     protected synchronized void closing(Vertx vertx) {
         if (vertx == owner) {
-            farewell.begin();
+            node.closing.begin();
         }
     }
 
     /** Called after {@link #closing}. The stage completes when Vert.x may undeploy its verticles. */
     protected synchronized CompletionStage<Void> drain(Vertx vertx) {
-        return vertx == owner ? farewell.drain() : CompletableFuture.completedFuture(null);
+        return vertx == owner ? node.closing.drainAndStop() : CompletableFuture.completedFuture(null);
     }
 
     /** Leaves the cluster. Always completes, and is idempotent. */
@@ -109,7 +107,7 @@ public abstract class ClusterManagerBase {
             }
             owner = null;
         }
-        return farewell.leave();
+        return node.closing.finish();
     }
 
     /** Returns the cluster node, which has the operations that are not part of the Vert.x SPI. */
@@ -203,7 +201,7 @@ public abstract class ClusterManagerBase {
 
     /** Removes a registration. While Vert.x is closing, one that cannot be removed disappears with the session. */
     protected CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
-        return farewell.unlessAway(node().removeRegistration(address, registration));
+        return node().removeRegistration(address, registration);
     }
 
     /** Returns the election with this name, to campaign in it or to observe its leader. It sends no request. */
@@ -233,8 +231,7 @@ public abstract class ClusterManagerBase {
 
     /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */
     public <K, V> Map<K, V> getSyncMap(String name) {
-        Map<K, V> map = node().syncMap(name);
-        return name.equals(HaRegistry.MAP) ? new ClosingMap<>(map, farewell) : map;
+        return node().syncMap(name);
     }
 
     /** Returns the set with this name, which its first element creates. It does not block. */

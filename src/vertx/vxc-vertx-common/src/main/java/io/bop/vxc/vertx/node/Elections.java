@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.VxcLock;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -26,7 +26,7 @@ final class Elections {
     private static final Pattern WITHOUT_EXCLUSION = Pattern.compile("0[.][12][.].*");
 
     private final ClusterNode node;
-    private final Executor dispatcher;
+    private final OrderedThread dispatcher;
     private final Locks locks;
     private final Set<Candidate> candidates = new HashSet<>(); // guarded by this
     private boolean closed; // guarded by this
@@ -34,10 +34,10 @@ final class Elections {
     private final Map<String, CompletableFuture<Void>> deployments = new HashMap<>(); // by id
     private boolean checking;
 
-    Elections(ClusterNode node, Executor dispatcher, Locks locks) {
+    Elections(ClusterNode node) {
         this.node = node;
-        this.dispatcher = dispatcher;
-        this.locks = locks;
+        dispatcher = node.dispatcher;
+        locks = node.locks;
     }
 
     /** @param deploy runs on the caller's context each time that the node is elected */
@@ -54,15 +54,31 @@ final class Elections {
         candidates.remove(candidate);
     }
 
-    /** If a verticle may still be running, the sessions are left to expire, so that no successor starts early. */
-    CompletionStage<Void> close(boolean clean) {
-        List<Candidate> all;
-        synchronized (this) {
-            closed = true;
-            all = new ArrayList<>(candidates);
-        }
-        all.forEach(Candidate::withdraw);
-        return locks.close(clean && all.stream().noneMatch(Candidate::isRunning));
+    // ---- closing ----
+
+    /** No candidate is elected from now on, but the leaders continue. */
+    void stopCampaigning() {
+        close().forEach(Candidate::stopCampaigning);
+    }
+
+    /**
+     * Closes all candidates, and completes when their verticles have stopped.
+     *
+     * @param startMs how long it waits for one that is still starting
+     */
+    CompletableFuture<Void> stop(long startMs) {
+        return CompletableFuture.allOf(
+                close().stream().map(each -> each.withdraw(startMs)).toArray(CompletableFuture[]::new));
+    }
+
+    private synchronized List<Candidate> close() {
+        closed = true;
+        return new ArrayList<>(candidates);
+    }
+
+    /** Whether a singleton verticle may be running. */
+    synchronized boolean isLeading() {
+        return candidates.stream().anyMatch(Candidate::isRunning);
     }
 
     // ---- locks ----
@@ -74,7 +90,7 @@ final class Elections {
                     + " later, but the server runs " + version + ", with which two nodes could lead at once: upgrade"
                     + " all servers first"));
         }
-        return locks.acquire(name, waitMs, cancel);
+        return locks.acquire(name, waitMs, VxcLock.OnDoubt.KEEP, cancel);
     }
 
     void release(HeldLock lock) {
@@ -95,9 +111,10 @@ final class Elections {
     }
 
     private void scheduleCheck() {
+        dispatcher.assertHere();
         if (!checking && !deployments.isEmpty()) {
             checking = true;
-            // Not a Vert.x timer, because Vert.x may be waiting for the result in order to close.
+            // Not the node's timer, because Vert.x may wait for the result after the node has left.
             Threads.after(CHECK_MS, () -> dispatch(() -> {
                 checking = false;
                 check();

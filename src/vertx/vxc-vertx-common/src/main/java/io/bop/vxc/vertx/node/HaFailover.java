@@ -38,6 +38,7 @@ final class HaFailover implements NodeListener {
     private final Set<String> uncounted = ConcurrentHashMap.newKeySet(); // members in which Vert.x found no entry
     private volatile NodeListener delegate;
     private volatile Thread failingOver;
+    private volatile Thread counting;
     private long checks; // only the latest scheduled check runs; guarded by this
 
     /** A dead node's entry as stored, and the verticles in it that still need a node. */
@@ -88,9 +89,34 @@ final class HaFailover implements NodeListener {
         }
     }
 
+    /**
+     * Makes Vert.x count its quorum in the current view, so that it defers HA deployments while this node is suspended.
+     * It counts only in its listener, and only for a node with an entry, so this node reports itself.
+     */
+    void recountQuorum() {
+        counting = Thread.currentThread();
+        try {
+            if (verticles.isEnabled()) {
+                delegate.nodeAdded(self);
+            }
+        } finally {
+            counting = null;
+        }
+    }
+
+    /** Failovers may have been missed or interrupted during a suspension. */
+    void resume() {
+        recountQuorum();
+        checkLater(CHECK_MS_MIN);
+    }
+
     // ---- the map as Vert.x sees it ----
 
     String get(Object id) {
+        HaEntry own = counting == Thread.currentThread() && self.equals(id) ? verticles.entry() : null;
+        if (own != null) {
+            return own.encode();
+        }
         if (isDeadInFailover(id)) {
             Map<String, String> entries = registry.entries();
             return entries.containsKey(id) ? offer((String) id, entries) : null;
@@ -160,7 +186,7 @@ final class HaFailover implements NodeListener {
     /** Vert.x waits only 10 s for the entry of a member before it gives up counting it for the quorum. */
     void entryWritten(String id) {
         if (uncounted.remove(id)) {
-            members.repeat(this, () -> nodeAdded(id));
+            members.repeat(() -> nodeAdded(id));
         }
     }
 
@@ -185,7 +211,7 @@ final class HaFailover implements NodeListener {
         Stages.whenDone(registry.read(), (entries, failure) -> {
             List<HaEntry> orphaned = failure == null ? orphaned(entries) : Collections.emptyList();
             if (!orphaned.isEmpty()) {
-                members.repeat(this, () -> {
+                members.repeat(() -> {
                     nodeLeft(orphaned.get(0).node); // Vert.x resumes the failovers of all other dead nodes too
                     checkLater(nextDelayMs);
                 });

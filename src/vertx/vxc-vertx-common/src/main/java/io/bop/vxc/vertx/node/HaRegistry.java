@@ -43,7 +43,7 @@ final class HaRegistry {
     private final BiConsumer<String, String> observer;
     private final Set<CompletableFuture<?>> blocked = new HashSet<>();
     private CompletableFuture<Boolean> nextWrite; // null: the entry needs no further write
-    private boolean writing;
+    private CompletionStage<Void> writing; // the write in flight, or null
     private boolean failing; // the last write failed, and that is logged
     private boolean cutOff;
     private CompletableFuture<Void> watch; // of the current session
@@ -101,7 +101,7 @@ final class HaRegistry {
         CompletableFuture<Boolean> written;
         CompletionStage<Void> put;
         synchronized (this) {
-            if (writing || nextWrite == null) {
+            if (writing != null || nextWrite == null) {
                 return;
             }
             written = nextWrite;
@@ -110,7 +110,7 @@ final class HaRegistry {
             // Not retried in the next session: another node may own the verticles by then.
             put = cutOff || entry == null ? null
                     : Stages.of(() -> map().put(values.encode(node.id()), values.encode(entry.encode())));
-            writing = put != null;
+            writing = put;
         }
         if (put == null) {
             written.complete(false);
@@ -122,7 +122,7 @@ final class HaRegistry {
     private void written(CompletableFuture<Boolean> result, Throwable failure) {
         boolean firstFailure;
         synchronized (this) {
-            writing = false;
+            writing = null;
             firstFailure = failure != null && !failing;
             failing = failure != null;
         }
@@ -138,9 +138,11 @@ final class HaRegistry {
         write();
     }
 
-    /** Does not wait, and does not retry. */
-    void deleteOwn() {
-        map().delete(values.encode(node.id()));
+    /** It is sent at once, because the JVM may exit, and again after a write that a busy server could reorder. */
+    synchronized CompletionStage<?> deleteOwn() {
+        byte[] key = values.encode(node.id());
+        CompletionStage<?> deleted = map().delete(key);
+        return writing == null ? deleted : writing.thenCompose(done -> map().delete(key));
     }
 
     // ---- the entries of other nodes ----

@@ -22,6 +22,8 @@ final class HighAvailability {
     private final HaRegistry registry;
     private final HaFailover failover;
     private final AtomicBoolean enabled = new AtomicBoolean();
+    private volatile boolean closing; // Vert.x must not wait for the cluster
+    private volatile CompletionStage<?> entryRemoved = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> returned = new CompletableFuture<>(); // when the node is next back or gone
 
     HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
@@ -52,7 +54,7 @@ final class HighAvailability {
     /** A node with HA must learn ahead of time that its session may expire. May be repeated. */
     void enable() {
         if (enabled.compareAndSet(false, true)) {
-            node.suspendAhead();
+            node.session.suspendAhead();
             registry.follow();
         }
     }
@@ -76,7 +78,11 @@ final class HighAvailability {
         HaEntry previous = verticles.entry();
         enable();
         verticles.report(json);
-        registry.publishAndWait();
+        if (closing) {
+            registry.publish();
+        } else {
+            registry.publishAndWait();
+        }
         return previous == null ? null : previous.encode();
     }
 
@@ -84,8 +90,9 @@ final class HighAvailability {
     boolean prepareRemoval(Object id) {
         if (self.equals(id)) {
             verticles.withdraw();
-            if (isCutOff()) {
-                registry.deleteOwn(); // the node may have a session already, and must not be failed over
+            if (closing || isCutOff()) { // a node that is cut off may have a session, and must not be failed over
+                entryRemoved = registry.deleteOwn();
+                return false;
             }
         }
         return !failover.complete(id) && !isCutOff();
@@ -94,15 +101,18 @@ final class HighAvailability {
     // ---- the node's life cycle ----
 
     /**
-     * Stops the verticles. The returned task waits until they have stopped or the node is back, so that Vert.x does not
-     * suspend them too: it would then restart a second copy.
+     * Stops the verticles. The returned task withdraws Vert.x's quorum once they have stopped or the node is back.
+     * Before that, Vert.x would suspend them too, and later restart a second copy.
      */
     Runnable cutOff() {
         registry.cutOff();
         CompletableFuture<Void> stopped = verticles.cutOff();
         node.urgentStops().add(stopped);
         CompletableFuture<Object> wait = CompletableFuture.anyOf(stopped, returned);
-        return () -> wait.handle((done, failure) -> null).join();
+        return () -> {
+            wait.handle((done, failure) -> null).join();
+            failover.recountQuorum();
+        };
     }
 
     /**
@@ -161,7 +171,18 @@ final class HighAvailability {
 
     /** Vert.x has been notified of the other nodes. */
     void restartVerticles() {
+        failover.resume();
         verticles.startStopped();
+    }
+
+    /** Vert.x begins to close. */
+    void closing() {
+        closing = true;
+    }
+
+    /** Completes when the removal of this node's entry, if Vert.x has requested it, is committed. */
+    CompletionStage<?> entryRemoved() {
+        return entryRemoved;
     }
 
     /** The node has left the cluster. */

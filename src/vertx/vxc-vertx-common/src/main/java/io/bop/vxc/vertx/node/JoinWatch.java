@@ -57,7 +57,7 @@ final class JoinWatch {
             }
         }
         if (!endsWithin(LOOK_MS) && !joined.isDone()) { // end waits for the start of Vert.x too
-            String obstacle = node.obstacle();
+            String obstacle = node.session.obstacle();
             log.warn("still joining the cluster, " + (obstacle != null ? "because " + obstacle : seen.isEmpty()
                     ? "waiting for the vxcd that this application starts, or for its peers if it has any"
                     : "for at most " + config.joinTimeoutMs() + " ms (joinTimeoutMs): waiting for " + describe(seen)));

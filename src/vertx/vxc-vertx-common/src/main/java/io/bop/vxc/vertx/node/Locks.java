@@ -3,157 +3,127 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
-import java.util.ArrayList;
-import java.util.List;
+import io.bop.vxc.VxcLock;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The locks of a node. They live in sessions of their own: while an acquire waits, the server keeps the answer to every
- * later write of its session, 4,096 at most, so that a leader's lock that is waited for all day must not share a
- * session with what the application writes all day. For the same reason a session in which an acquire has waited for
- * long gets no new ones until that acquire ends: another session does. The first is opened by the first lock, and an
- * idle one is closed unless no other accepts acquires. Thread-safe.
- */
+/** Acquires the locks and leaderships of a node in its session, so that they end with its membership. Thread-safe. */
 final class Locks {
-    /**
-     * As many sessions as one node opens for locks; each but one has an acquire that waits behind a thousand others.
-     */
-    private static final int SESSIONS_MAX = 64;
-
-    /** What the locks are used for. Each use has its own sessions. */
-    enum Use {
-        /** {@code SharedData.getLock}. A lost lock is released in the background. */
-        LOCKS,
-        /** A lock is lost early enough to stop a verticle, and is kept until {@link #release}. */
-        ELECTIONS
-    }
-
     private final ClusterNode node;
-    private final Use use;
-    private final List<LockSession> sessions = new ArrayList<>(); // oldest first
-    private boolean closed;
+    private final FallbackLockSessions fallback;
+    private volatile long usedSession; // the latest one with an acquire
 
-    Locks(ClusterNode node, Use use) {
+    Locks(ClusterNode node) {
         this.node = node;
-        this.use = use;
+        fallback = new FallbackLockSessions(node);
     }
 
     /**
-     * The result is empty if the lock was not granted in time. If the session expires meanwhile, an acquire with a
-     * limited wait queues again in the next session, and one without a limit has an empty result.
+     * The result is empty if the lock was not granted in time. If the session expires meanwhile, the acquire queues
+     * again when the node has rejoined.
      *
      * @param cancel completes to cancel the acquire; or {@code null}
      */
-    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel) {
-        CompletableFuture<Optional<HeldLock>> result = new CompletableFuture<>();
-        acquire(name, waitMs, waitMs, System.nanoTime(), cancel, result);
-        return result;
+    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt,
+            CompletionStage<?> cancel) {
+        Acquire acquire = new Acquire(name, waitMs, onDoubt, cancel);
+        acquire.attempt(waitMs);
+        return acquire.result;
     }
 
-    private void acquire(String name, long restMs, long waitMs, long begunNs, CompletionStage<?> cancel,
-            CompletableFuture<Optional<HeldLock>> result) {
-        LockSession session;
-        CompletionStage<Optional<HeldLock>> acquired;
-        try {
-            synchronized (this) { // the session must not be closed as idle in between
-                session = current();
-                acquired = session.acquire(name, restMs, cancel);
-            }
-        } catch (RuntimeException e) {
-            result.completeExceptionally(e);
-            return;
+    private final class Acquire {
+        final CompletableFuture<Optional<HeldLock>> result = new CompletableFuture<>();
+        private final String name;
+        private final long waitMs;
+        private final VxcLock.OnDoubt onDoubt;
+        private final CompletionStage<?> cancel;
+        private final long begunNs = System.nanoTime();
+
+        Acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt, CompletionStage<?> cancel) {
+            this.name = name;
+            this.waitMs = waitMs;
+            this.onDoubt = onDoubt;
+            this.cancel = cancel;
         }
-        Stages.whenDone(acquired, (held, failure) -> {
-            long leftMs = waitMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
-            if (failure == null || !session.isLost()) {
+
+        void attempt(long restMs) {
+            Stages.whenDone(Stages.of(() -> route(restMs)), (held, failure) -> {
                 if (failure == null && held.isPresent()) {
-                    node.nearCaches().barrier(); // the grant uses another connection, and can overtake invalidations
+                    node.nearCaches().barrier(); // a grant can overtake invalidations
                 }
-                Stages.complete(result, held, failure);
-            } else if (session.refusal() != null) {
-                result.completeExceptionally(session.refusal());
-            } else if (leftMs > 0) {
-                acquire(name, leftMs, waitMs, begunNs, cancel, result);
-            } else {
-                result.complete(Optional.empty()); // whatever it was granted went with the session
+                if (!Stages.isSessionOver(failure)) {
+                    Stages.complete(result, held, failure);
+                } else if (waitMs != VxcLock.FOREVER && elapsedMs() >= Math.max(waitMs, node.config().timeoutMs())) {
+                    result.complete(Optional.empty()); // any grant has ended with the session
+                } else { // not the node's timer, because the result must complete after it has left
+                    Threads.after(Backoff.jittered(Backoff.DELAY_MS_MIN), () -> node.dispatcher.execute(
+                            () -> attempt(waitMs == VxcLock.FOREVER ? waitMs : Math.max(waitMs - elapsedMs(), 0))));
+                }
+            });
+        }
+
+        private long elapsedMs() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
+        }
+
+        private CompletionStage<Optional<HeldLock>> route(long restMs) {
+            if (!node.isActive() || node.session.lifecycle.state() == Lifecycle.State.EXPIRED) {
+                throw VxcException.failed(VxcError.ECANCELED, "this node has left the cluster");
             }
-        });
+            if (cancel != null && cancel.toCompletableFuture().isDone()) {
+                throw new CancellationException();
+            }
+            long session = node.session.id();
+            if (!node.session.lifecycle.isMember()) {
+                Throwable refusal = node.session.refusal();
+                return Stages.failed(refusal != null ? refusal : VxcException.failed(VxcError.ESESSION, "rejoining"));
+            }
+            if (!node.client().server().hasSharedLockSessions()) {
+                return fallback.acquire(onDoubt, client -> send(client.lock(name), restMs));
+            }
+            if (onDoubt == VxcLock.OnDoubt.KEEP) {
+                node.session.loseLocksAhead();
+            }
+            usedSession = session;
+            return send(node.client().lock(name), restMs);
+        }
+
+        private CompletionStage<Optional<HeldLock>> send(VxcLock lock, long restMs) {
+            CompletionStage<Optional<HeldLock>> granted = lock.direct().acquire(restMs, onDoubt);
+            if (cancel != null) {
+                Stages.then(cancel, () -> granted.toCompletableFuture().cancel(true));
+            }
+            return granted;
+        }
     }
 
-    private LockSession current() {
-        if (closed) {
-            throw VxcException.failed(VxcError.ECANCELED, "this node has left the cluster");
-        }
-        for (LockSession session : sessions) {
-            if (session.takesMore()) {
-                return session;
-            }
-        }
-        if (sessions.size() >= SESSIONS_MAX) {
-            throw VxcException.failed(VxcError.EBUSY, "this node is already waiting for locks in " + SESSIONS_MAX
-                    + " sessions: acquire fewer locks concurrently, or use shorter timeouts");
-        }
-        LockSession next = new LockSession(node, use, this::closeUnused);
-        sessions.add(next);
-        return next;
-    }
-
-    private synchronized void closeUnused() {
-        for (int i = sessions.size() - 1; i >= 0; i--) {
-            LockSession session = sessions.get(i);
-            if (session.isIdle() && (session.isLost()
-                    || sessions.stream().anyMatch(other -> other != session && other.takesMore()))) {
-                sessions.remove(i).close();
-            }
-        }
-    }
-
-    /** Until it is done: a lock that nobody gives back would be held for as long as this program runs. */
+    /** The client retries a failed release in the background. */
     void release(HeldLock lock) {
-        if (use == Use.ELECTIONS || lock.isHeld()) {
-            release(lock, new Backoff());
-        }
-    }
-
-    synchronized boolean holdsAny() {
-        return sessions.stream().anyMatch(LockSession::holdsAny);
-    }
-
-    private void release(HeldLock lock, Backoff backoff) {
         Stages.whenDone(lock.release(), (held, failure) -> {
-            if (failure == null || Stages.isSessionLost(failure) || isClosed(failure)) {
-                released(lock);
-            } else {
+            if (failure != null && node.isActive() && !Stages.isSessionOver(failure)
+                    && !Stages.is(failure, VxcError.ECANCELED)) {
                 node.log().warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
-                node.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
             }
         });
     }
 
-    /** Its client is closed: the session has ended. */
-    private static boolean isClosed(Throwable failure) {
-        return Stages.is(failure, VxcError.ECANCELED, VxcError.EIO);
+    /** See {@link ClusterNode#lockSession}. */
+    long session() {
+        long session = node.client().lockSession();
+        return session == 0 && fallback.holdsAny() ? node.session.id() : session;
     }
 
-    private synchronized void released(HeldLock lock) {
-        sessions.forEach(session -> session.released(lock));
-        closeUnused();
-    }
-
-    /** @param clean whether the sessions are closed; otherwise they are left to expire */
-    CompletionStage<Void> close(boolean clean) {
-        List<LockSession> all;
-        synchronized (this) {
-            closed = true;
-            all = new ArrayList<>(sessions);
-            sessions.clear();
+    void sessionLost(long session) {
+        if (session == usedSession) {
+            node.activity().lockSessionLosses.increment();
         }
-        CompletableFuture<?>[] ends = all.stream()
-                .map(session -> (clean ? session.close() : session.abandon()).toCompletableFuture())
-                .toArray(CompletableFuture[]::new);
-        return CompletableFuture.allOf(ends);
+    }
+
+    /** See {@link FallbackLockSessions#close}. */
+    CompletionStage<Void> close(boolean clean) {
+        return fallback.close(clean);
     }
 }

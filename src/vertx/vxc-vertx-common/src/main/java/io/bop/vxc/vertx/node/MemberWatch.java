@@ -105,6 +105,7 @@ final class MemberWatch implements WatchListener {
     }
 
     private void load(NodeView view) {
+        sessions.assertDispatcher();
         List<WatchEvent> events = buffered;
         buffered = null;
         members.update(view.nodeIds());
@@ -114,6 +115,7 @@ final class MemberWatch implements WatchListener {
     }
 
     private void apply(WatchEvent event) {
+        sessions.assertDispatcher();
         if (event.type() == WatchEvent.Type.NODE_LEFT) {
             beforeLeave.run();
             directory.remove(event.name());

@@ -14,8 +14,7 @@ import java.util.function.Supplier;
  * and in a listener, {@link #nodes} returns the view of the change that it is processing.
  *
  * <p>A node whose session may have expired is {@linkplain #cutOff cut off}. The application then keeps its last view,
- * because it may delete the data of any node that it sees leave. Vert.x's HA listener instead sees all nodes leave: it
- * finds no quorum, and so deploys nothing that another node is about to start.
+ * because it may delete the data of any node that it sees leave.
  *
  * <p>Thread-safe. The methods that change the view are called in the order of the Raft log.
  */
@@ -26,7 +25,8 @@ final class Membership {
     private final boolean emptyWhenCutOff;
     private final ThreadLocal<List<String>> notifiedView = new ThreadLocal<>();
     private final NodeListeners observers; // see only committed changes
-    private final NodeListeners quorumListeners; // see all nodes leave while this one is cut off
+    private final NodeListeners legacyListeners; // see all nodes leave while this one is cut off
+    private NodeListener haListener; // one of the observers, or null
     private MemberList members = new MemberList();
     private List<String> latest = members.snapshot(); // the last one from the cluster
     private volatile List<String> view = latest; // what the application sees
@@ -34,23 +34,24 @@ final class Membership {
     private List<Runnable> deferred; // notifications of the observers; null if the session was lost, and has a gap
 
     /**
-     * @param emptyWhenCutOff whether the application sees the same as the HA listener
+     * @param emptyWhenCutOff the setting {@code nodeLeftWhenSuspended}
      * @param executors supplies one for each listener, which may block for minutes while it redeploys verticles
      */
     Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors) {
         this.self = self;
         this.emptyWhenCutOff = emptyWhenCutOff;
         observers = new NodeListeners(executors, notifiedView);
-        quorumListeners = new NodeListeners(executors, notifiedView);
+        legacyListeners = new NodeListeners(executors, notifiedView);
     }
 
     /** Adds a listener of the application. */
     synchronized void listener(NodeListener listener) {
-        (emptyWhenCutOff ? quorumListeners : observers).add(listener);
+        (emptyWhenCutOff ? legacyListeners : observers).add(listener);
     }
 
     synchronized void haListener(NodeListener listener) {
-        quorumListeners.add(listener);
+        haListener = listener;
+        observers.add(listener);
     }
 
     /** Returns an immutable list: in a listener the view of its notification, elsewhere that of the application. */
@@ -70,9 +71,9 @@ final class Membership {
     }
 
     /** Runs a notification on the HA listener's thread with the current view, unless this node is cut off. */
-    synchronized void repeat(NodeListener listener, Runnable notification) {
+    synchronized void repeat(Runnable notification) {
         if (beforeCutOff == null) {
-            quorumListeners.run(listener, view, notification);
+            observers.run(haListener, view, notification);
         }
     }
 
@@ -102,7 +103,7 @@ final class Membership {
         if (beforeCutOff == null) {
             view = after;
             observers.report(after, left, added);
-            quorumListeners.report(after, left, added);
+            legacyListeners.report(after, left, added);
         } else if (deferred != null) {
             deferred.add(() -> observers.report(after, left, added));
         }
@@ -112,15 +113,15 @@ final class Membership {
      * The session may have expired. Changes are withheld until the node {@linkplain #back is back}: a paused JVM reads
      * old events when it resumes, and the nodes that they report as gone may have returned since.
      *
-     * @param first runs on the HA listener's thread before it is notified
+     * @param ha runs on the HA listener's thread with an empty view
      */
-    synchronized void cutOff(Runnable first) {
+    synchronized void cutOff(Runnable ha) {
         if (beforeCutOff == null) {
             beforeCutOff = view;
             deferred = new ArrayList<>();
             view = emptyWhenCutOff ? NONE : view;
-            quorumListeners.runOnEach(NONE, first);
-            quorumListeners.report(NONE, orSelf(others(beforeCutOff, NONE)), NONE);
+            observers.run(haListener, NONE, ha);
+            legacyListeners.report(NONE, orSelf(others(beforeCutOff, NONE)), NONE);
         }
     }
 
@@ -130,12 +131,11 @@ final class Membership {
     }
 
     /**
-     * The node is certain to be a member. The HA listener is notified again of the nodes that have really left, because
-     * it now has a quorum that can take over their verticles.
+     * The node is certain to be a member.
      *
-     * @param last runs on the HA listener's thread after it was notified
+     * @param ha runs on the HA listener's thread after it was notified
      */
-    synchronized void back(Runnable last) {
+    synchronized void back(Runnable ha) {
         if (beforeCutOff == null) {
             return;
         }
@@ -148,8 +148,8 @@ final class Membership {
             deferred.forEach(Runnable::run);
             deferred = null;
         }
-        quorumListeners.report(view, others(before, view), orSelf(others(view, NONE)));
-        quorumListeners.runOnEach(view, last);
+        legacyListeners.report(view, others(before, view), orSelf(others(view, NONE)));
+        observers.run(haListener, view, ha);
     }
 
     /** A node's own changes are never reported: Vert.x would fail over to itself. */
@@ -161,7 +161,7 @@ final class Membership {
         return rest;
     }
 
-    /** Vert.x checks its quorum only when it is notified, so a node that is alone reports itself. */
+    /** Before 0.3.0, a node that was alone reported itself. */
     private List<String> orSelf(List<String> nodes) {
         return nodes.isEmpty() ? Collections.singletonList(self) : nodes;
     }

@@ -76,7 +76,7 @@ final class Meters implements Activity.Observer {
         synchronized (BOUND) {
             hooks.add(hook);
         }
-        undeployed.thenRun(() -> {
+        Stages.then(undeployed, () -> {
             synchronized (BOUND) {
                 hooks.remove(hook);
                 if (--users == 0) {

@@ -57,6 +57,7 @@ final class NodeDirectory {
     }
 
     private boolean store(String id, byte[] info) {
+        sessions.assertDispatcher();
         boolean usable = info != null && info.length > 0 && members.isMember(id);
         if (usable) {
             infos.put(id, info);
@@ -70,6 +71,7 @@ final class NodeDirectory {
 
     /** The membership was read again, so events may have been missed. */
     void reload() {
+        sessions.assertDispatcher();
         Set<String> newer = new HashSet<>();
         newerThanRead = newer;
         infos.keySet().removeIf(id -> !members.isMember(id));

@@ -32,11 +32,6 @@ final class NodeListeners {
         }
     }
 
-    /** Runs the task on the thread of each listener. */
-    void runOnEach(List<String> view, Runnable task) {
-        listeners.keySet().forEach(listener -> run(listener, view, task));
-    }
-
     /** Runs the task on the thread of this listener, if it was added. */
     void run(NodeListener listener, List<String> view, Runnable task) {
         Executor executor = listeners.get(listener);

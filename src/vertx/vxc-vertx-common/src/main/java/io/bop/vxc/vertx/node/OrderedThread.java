@@ -1,7 +1,9 @@
 package io.bop.vxc.vertx.node;
 
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,6 +17,8 @@ final class OrderedThread implements Executor {
 
     private final ThreadPoolExecutor one;
     private final Consumer<Throwable> failed;
+    private final Set<CompletableFuture<Void>> timers = ConcurrentHashMap.newKeySet();
+    private volatile boolean timersCanceled;
     private volatile Thread running; // a task
 
     /** @param failed is told what a task throws: it must not keep the others from being run */
@@ -52,6 +56,32 @@ final class OrderedThread implements Executor {
         CompletableFuture<T> result = new CompletableFuture<>();
         execute(() -> Stages.into(result, Stages.of(work)));
         return result;
+    }
+
+    /** Runs the task on this thread after the delay, unless the timers are canceled. */
+    void after(long delayMs, Runnable task) {
+        CompletableFuture<Void> timer = Threads.delay(delayMs);
+        timers.add(timer);
+        timer.thenRun(() -> execute(() -> {
+            timers.remove(timer);
+            if (!timersCanceled) {
+                task.run();
+            }
+        }));
+        if (timersCanceled) {
+            cancelTimers();
+        }
+    }
+
+    /** Cancels the current and all later timers, which would retain a closed node. */
+    void cancelTimers() {
+        timersCanceled = true;
+        timers.removeIf(timer -> timer.cancel(false));
+    }
+
+    /** Guards state that is confined to this thread. */
+    void assertHere() {
+        assert isHere() : "state of the dispatcher is used on " + Thread.currentThread().getName();
     }
 
     /** From now on, the thread exits as soon as it is idle. Later tasks still run. */

@@ -22,6 +22,7 @@ final class Outage {
     }
 
     void disconnected() {
+        sessions.assertDispatcher();
         if (disconnection == null) {
             Object current = new Object();
             disconnection = current;
@@ -49,6 +50,7 @@ final class Outage {
      * @param fallback returns {@code null} if it has no answer
      */
     <T> CompletionStage<T> withFallback(Supplier<CompletionStage<T>> call, Supplier<T> fallback) {
+        sessions.assertDispatcher();
         CompletableFuture<T> result = new CompletableFuture<>();
         Runnable useFallback = () -> {
             T answer = result.isDone() ? null : fallback.get();

@@ -71,6 +71,7 @@ final class OwnRegistrations {
 
     /** A read-only view, including local-only consumers. */
     Set<RegistrationInfo> at(String address) {
+        sessions.assertDispatcher();
         return byAddress.getOrDefault(address, Collections.emptySet());
     }
 
@@ -95,6 +96,11 @@ final class OwnRegistrations {
                     Stages.complete(written, null, Stages.isUnavailable(failure) ? failure : null));
             return written;
         });
+    }
+
+    /** Adds all registrations again after the server has withdrawn them. Each write is retried until it succeeds. */
+    void restoreAll() {
+        clusterWide().forEach(this::write);
     }
 
     /**
@@ -166,6 +172,7 @@ final class OwnRegistrations {
 
     /** A busy server can reorder the writes of one registration, so the last answer decides. */
     private void finish(Write write, boolean agreed, Throwable failure) {
+        sessions.assertDispatcher();
         if (unanswered.compute(write.key, (same, count) -> count == 1 ? null : count - 1) == null) {
             if (agreed) {
                 uncertain.remove(write.key);

@@ -155,6 +155,11 @@ final class Registrations {
         return own.writeAll();
     }
 
+    /** See {@link OwnRegistrations#restoreAll}. */
+    void restoreOwn() {
+        own.restoreAll();
+    }
+
     // ---- updates ----
 
     private void changed(String address, Change change) {
@@ -178,6 +183,7 @@ final class Registrations {
 
     /** Delivers the urgent updates. */
     void flush() {
+        sessions.assertDispatcher();
         while (!urgent.isEmpty()) {
             String address = urgent.iterator().next();
             urgent.remove(address);

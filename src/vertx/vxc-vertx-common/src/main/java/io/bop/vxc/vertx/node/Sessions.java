@@ -1,11 +1,9 @@
 package io.bop.vxc.vertx.node;
 
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -15,16 +13,14 @@ final class Sessions {
     /** Milliseconds between the retries of background work that may concern many addresses. */
     static final long RETRY_MS = 500;
 
-    private final Vertx vertx;
-    private final Executor dispatcher;
+    private final OrderedThread dispatcher;
     private final BooleanSupplier active;
     private List<Runnable> waiting = new ArrayList<>(); // for the next session
     private long count; // of sessions that were asked for
     private boolean over;
 
-    Sessions(Vertx vertx, Executor dispatcher, BooleanSupplier active) {
+    Sessions(OrderedThread dispatcher, BooleanSupplier active) {
         this.dispatcher = dispatcher;
-        this.vertx = vertx;
         this.active = active;
     }
 
@@ -98,15 +94,11 @@ final class Sessions {
 
     /** Runs the task on the dispatcher after the delay, unless the node has left by then. */
     void dispatchAfter(long delayMs, Runnable task) {
-        // Set from the dispatcher: a timer that is set on a verticle's thread is canceled with that verticle.
-        dispatcher.execute(() -> {
-            if (active.getAsBoolean()) {
-                vertx.setTimer(delayMs, timer -> dispatcher.execute(() -> {
-                    if (active.getAsBoolean()) {
-                        task.run();
-                    }
-                }));
-            }
-        });
+        dispatcher.after(delayMs, task);
+    }
+
+    /** Guards state that is confined to the dispatcher. */
+    void assertDispatcher() {
+        dispatcher.assertHere();
     }
 }

@@ -14,7 +14,25 @@ import java.util.function.Supplier;
 
 /** Utilities for completion stages. */
 public final class Stages {
+    private static volatile Log log; // the same for all nodes; null before the first
+
     private Stages() {
+    }
+
+    static void logTo(Log target) {
+        log = target;
+    }
+
+    /** Runs a task whose exception no caller would see, and logs that exception. */
+    static void guarded(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            if (log == null) {
+                throw e;
+            }
+            log.error("a continuation of a cluster call threw an exception", e);
+        }
     }
 
     public static <T> CompletableFuture<T> failed(Throwable failure) {
@@ -28,14 +46,19 @@ public final class Stages {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** Calls the action with the result or the unwrapped failure. */
+    /** Calls the action with the result or the unwrapped failure. An exception from the action is logged. */
     public static <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
-        stage.whenComplete((result, failure) -> action.accept(result, failure == null ? null : unwrap(failure)));
+        stage.whenComplete((result, failure) -> guarded(() -> action.accept(result, unwrap(failure))));
     }
 
     /** The same, but the action runs on the executor. */
     static <T> void whenDone(CompletionStage<T> stage, Executor executor, BiConsumer<T, Throwable> action) {
         whenDone(stage, (result, failure) -> executor.execute(() -> action.accept(result, failure)));
+    }
+
+    /** Runs the task when the stage has completed or failed. */
+    static void then(CompletionStage<?> stage, Runnable task) {
+        whenDone(stage, (result, failure) -> task.run());
     }
 
     /** Returns a future with the same result or the unwrapped failure. */

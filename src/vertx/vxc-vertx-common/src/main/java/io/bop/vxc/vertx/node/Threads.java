@@ -2,7 +2,9 @@ package io.bop.vxc.vertx.node;
 
 import java.security.AccessController;
 import java.security.PrivilegedAction;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,6 +19,7 @@ public final class Threads {
     static {
         TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
         TIMER.allowCoreThreadTimeOut(true);
+        TIMER.setRemoveOnCancelPolicy(true);
     }
 
     private Threads() {
@@ -49,7 +52,15 @@ public final class Threads {
 
     /** Runs a short task after the delay. Unlike a Vert.x timer, it does not depend on an event loop. */
     static void after(long delayMs, Runnable task) {
-        TIMER.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        TIMER.schedule(() -> Stages.guarded(task), delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns a future that completes after the delay. Completing it earlier removes the timer. */
+    static CompletableFuture<Void> delay(long delayMs) {
+        CompletableFuture<Void> elapsed = new CompletableFuture<>();
+        ScheduledFuture<?> timer = TIMER.schedule(() -> elapsed.complete(null), delayMs, TimeUnit.MILLISECONDS);
+        Stages.then(elapsed, () -> timer.cancel(false));
+        return elapsed;
     }
 
     /**

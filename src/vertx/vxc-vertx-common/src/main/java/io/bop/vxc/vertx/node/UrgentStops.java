@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Keeps the removal of consumers from delaying a verticle that must stop before its session expires. Vert.x waits for
  * each removal before it stops a parent, and the cluster is unreachable at that time. The removal takes effect locally
- * and is retried in the background regardless. Thread-safe.
+ * and is retried in the background regardless. The same applies while Vert.x closes. Thread-safe.
  */
 final class UrgentStops {
     private final Set<CompletableFuture<Void>> removals = new HashSet<>();

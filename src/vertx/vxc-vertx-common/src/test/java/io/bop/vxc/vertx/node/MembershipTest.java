@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** What listeners are told, and what they see meanwhile. The node is "b". */
 class MembershipTest {
-    private final Membership members = new Membership("b", false, () -> Runnable::run);
+    private Membership members = new Membership("b", false, () -> Runnable::run);
 
     /** Notes each change with the view at that time. */
     private final class Told implements NodeListener {
@@ -85,25 +85,32 @@ class MembershipTest {
     }
 
     @Test
-    void whoIsCutOffSeesNobodyAndWhatChangedMeanwhileWhenItIsBack() {
+    void theHaListenerGetsOnlyRealChanges() {
         members.update(Arrays.asList("a", "b", "c"));
         Told told = listenAsHa();
-        members.cutOff(() -> told.news.add("first"));
+
+        members.cutOff(() -> told.news.add("first" + members.nodes()));
         members.cutOff(() -> told.news.add("again"));
-        assertEquals(Arrays.asList("first", "-a[]", "-c[]"), told.take());
-        members.update(Arrays.asList("a", "b", "d"));
-        members.back(() -> told.news.add("last"));
+        members.left("c");
+        members.back(() -> told.news.add("last" + members.nodes()));
         members.back(() -> told.news.add("again"));
-        assertEquals(Arrays.asList("-c[a, b, d]", "+a[a, b, d]", "+d[a, b, d]", "last"), told.take());
-        members.update(Arrays.asList("a", "b"));
-        assertEquals(Collections.singletonList("-d[a, b]"), told.take());
+        assertEquals(Arrays.asList("first[]", "-c[a, b]", "last[a, b]"), told.take());
     }
 
-    /** Vert.x counts the nodes when it is told of a change. */
     @Test
-    void whoIsAloneHearsOfItself() {
+    void nodeLeftWhenSuspendedReportsAllNodesOrTheOnlyOne() {
+        members = new Membership("b", true, () -> Runnable::run);
+        members.update(Arrays.asList("a", "b", "c"));
+        Told told = listen();
+
+        members.cutOff(() -> { });
+        assertEquals(Arrays.asList("-a[]", "-c[]"), told.take());
+        members.update(Arrays.asList("a", "b", "d"));
+        members.back(() -> { });
+        assertEquals(Arrays.asList("-c[a, b, d]", "+a[a, b, d]", "+d[a, b, d]"), told.take());
+
         members.update(Collections.singletonList("b"));
-        Told told = listenAsHa();
+        told.take();
         members.cutOff(() -> { });
         members.back(() -> { });
         assertEquals(Arrays.asList("-b[]", "+b[b]"), told.take());

@@ -8,11 +8,13 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.wire.Kind;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.eventbus.Message;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
@@ -25,6 +27,7 @@ public abstract class Draining extends Scenario {
     private static final String ADDRESS = "work";
     private static final String UNDRAINED = "closing without draining";
     private static final long DRAIN_MS = 300;
+    private static final long SINGLETON_DRAIN_MS = 12_000;
 
     private final CompletableFuture<Long> stoppingNs = new CompletableFuture<>();
     private final CompletableFuture<Void> mayStop = new CompletableFuture<>();
@@ -110,6 +113,33 @@ public abstract class Draining extends Scenario {
         Wait.until("the node has rejoined", () -> said.count(node.id(), "has rejoined") > 0);
         assertEquals(Collections.singletonList("late"), addresses());
         finish(closed);
+    }
+
+    @Test
+    void aSingletonAnswersItsRequestsAndHandsOverBeforeTheDrainEnds() {
+        Node node = join(draining(SINGLETON_DRAIN_MS));
+        Node other = join(config(server));
+        Solo.Group job = new Solo.Group("job");
+        Solo.Group waiting = new Solo.Group("waiting");
+        of(job.deploy(node.vertx));
+        of(job.deploy(other.vertx));
+        Candidate rival = of(waiting.deploy(other.vertx));
+        of(waiting.deploy(node.vertx));
+        CompletableFuture<Message<String>> accepted = new CompletableFuture<>();
+        node.<String>consume(ADDRESS, accepted::complete);
+        Future<String> answer = other.asking(ADDRESS);
+        Wait.of(accepted);
+
+        Future<Void> closed = closeUntilWithdrawn(node);
+        of(rival.close());
+        pause(1000);
+        assertTrue(job.awaitStart(0).leadership.isHeld() || said.count(UNDRAINED) > 0);
+        accepted.join().reply("done");
+
+        assertTrue(job.awaitStart(1).isOn(other));
+        assertTrue(said.count(UNDRAINED) > 0 || !closed.isComplete() && of(answer).equals("done"));
+        of(closed);
+        assertEquals(1, waiting.started.size(), "a closing node is not elected");
     }
 
     @Test

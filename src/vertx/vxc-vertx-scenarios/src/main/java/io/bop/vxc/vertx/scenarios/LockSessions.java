@@ -13,17 +13,18 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The additional sessions that a node opens while it waits for a lock are reused or closed. */
+/** The additional sessions that a node opens for locks below state format 6 are reused or closed. */
 public abstract class LockSessions extends Scenario {
     /** More acquires than a session accepts behind one that waits. */
     private static final int ACQUIRES = 1100;
 
+    private Vxcd server;
     private Node node;
     private VxcClient operator;
 
     @BeforeEach
     void begin() {
-        Vxcd server = alone();
+        server = closing(Vxcd.alone(folder.resolve("data"), "--state-format", "5"));
         node = join(config(server).put("sessionTimeoutMs", Wait.HANG_MS));
         operator = client(server.endpoint());
     }
@@ -44,6 +45,22 @@ public abstract class LockSessions extends Scenario {
         assertEquals(2, sessions());
         first.release();
         return of(second);
+    }
+
+    @Test
+    void locksMoveToTheSessionOfTheNodeAfterAnUpgrade() {
+        FencedLock before = of(node.locking("before", 0));
+        server.stop();
+        closing(Vxcd.on(folder.resolve("data"), server.port)).start();
+        Wait.until("the node knows the new format", () -> Wait.of(node.manager.node().inSession(VxcClient::connect))
+                .hasSharedLockSessions());
+
+        of(node.locking("after", 0));
+
+        assertEquals(node.session(operator).session(), Wait.of(operator.lock("after").info()).get().session());
+        assertTrue(before.isHeld());
+        before.release();
+        Wait.until("the lock session is closed", () -> sessions() == 0);
     }
 
     @Test

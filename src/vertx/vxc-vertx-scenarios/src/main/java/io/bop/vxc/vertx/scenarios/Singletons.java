@@ -359,7 +359,7 @@ public abstract class Singletons extends Scenario {
             groups.forEach(group -> deployed.add(group.deploy(node.vertx)));
             of(Future.all(deployed));
         }
-        assertEquals(4, Wait.of(operator.cluster().sessions()).size());
+        assertEquals(2, Wait.of(operator.cluster().sessions()).size());
         first.close();
         for (Solo.Group group : groups) {
             assertTrue(group.awaitStart(1).isOn(second));

@@ -1,0 +1,148 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.VxcClient;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Closes a node in these steps:
+ *
+ * <ol>
+ *   <li>Withdraw its candidates that do not lead and, with {@code drainMs}, its registrations.
+ *   <li>With {@code drainMs}, finish the accepted requests.
+ *   <li>Stop the singletons. Vert.x then stops the other verticles.
+ *   <li>Release each leadership when its verticle has stopped, and remove the HA entry.
+ *   <li>Leave, by closing the session.
+ * </ol>
+ *
+ * <p>Only the first and the last step wait for the cluster. In an outage, Vert.x continues without the response, but
+ * no request is skipped: a node that left with its HA entry in place would be failed over. Thread-safe.
+ */
+final class CloseSequence {
+    /** Milliseconds that Vert.x waits for a silent cluster. Closing in an outage must take less than a second. */
+    private static final long SILENCE_MS = 600;
+    /** The same for the last step, if the cluster has been silent since the first. */
+    private static final long FURTHER_SILENCE_MS = 100;
+    /** Milliseconds of {@code drainMs} that the withdrawal may take on an open connection, which may only be slow. */
+    private static final long DELAY_MS_MAX = 2000;
+
+    final CompletableFuture<Void> left = new CompletableFuture<>();
+    private final ClusterNode node;
+    private final long drainMs;
+    private final AcceptedRequests requests;
+    private volatile boolean silent;
+
+    CloseSequence(ClusterNode node) {
+        this.node = node;
+        drainMs = node.config().drainMs();
+        requests = new AcceptedRequests(drainMs);
+    }
+
+    /** The node may lead an election from now on. */
+    void trackRequests() {
+        if (drainMs > 0) {
+            requests.track(node.vertx().eventBus());
+        }
+    }
+
+    /** Vert.x begins to close. */
+    void begin() {
+        node.elections.stopCampaigning();
+        node.ha.closing();
+    }
+
+    /**
+     * Completes when Vert.x may undeploy its verticles. It continues on the thread that completes the stage, so that
+     * is not a shared one.
+     */
+    CompletionStage<Void> drainAndStop() {
+        CompletableFuture<Void> stopped = withdraw().thenCompose(draining -> {
+            if (!draining) {
+                node.urgentStops().add(left);
+                return node.elections.stop(node.config().sessionTimeoutMs());
+            }
+            // No other node serves a singleton's addresses, so it does not wait for the end of the drain.
+            return requests.finish().thenCompose(done -> node.elections.stop(node.config().sessionTimeoutMs()))
+                    .runAfterBoth(Threads.delay(drainMs).thenRun(() -> node.urgentStops().add(left)), () -> { });
+        });
+        return stopped.isDone() ? stopped : stopped.thenRunAsync(() -> { }, task -> Threads.run("close", task));
+    }
+
+    /**
+     * Vert.x removes a consumer before it reports that to the manager, and discards what other nodes send until they
+     * have learned of it. With {@code drainMs}, they learn first. Returns whether there is anything to drain.
+     */
+    private CompletableFuture<Boolean> withdraw() {
+        if (drainMs == 0 || !node.isActive()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return unlessSilent(node.registrations::withdrawOwn, Math.min(drainMs, DELAY_MS_MAX)).handle((any, failure) -> {
+            if (any == null) {
+                node.log().warn("closing without draining the event bus, so messages to this node may be lost: "
+                        + (failure == null ? "the cluster does not respond" : failure.getMessage()));
+            }
+            return Boolean.TRUE.equals(any);
+        });
+    }
+
+    /** The last step, for Vert.x. In an outage, it continues after the stage has completed. */
+    CompletionStage<Void> finish() {
+        return node.isActive() ? unlessSilent(() -> leave(true), 0)
+                : silent ? CompletableFuture.completedFuture(null) : leave(true);
+    }
+
+    /**
+     * Returns the outcome of a step, or {@code null} if the cluster is silent. The step itself may be slow, so a read
+     * that precedes it decides that.
+     *
+     * @param connectedMs a longer limit for an open connection
+     */
+    private <T> CompletableFuture<T> unlessSilent(Supplier<CompletionStage<T>> step, long connectedMs) {
+        long limitMs = silent ? FURTHER_SILENCE_MS : SILENCE_MS;
+        silent = true;
+        node.client().nodes().get(node.id()).thenRun(() -> silent = false);
+        CompletableFuture<T> result = Stages.unwrapped(step.get());
+        Threads.after(limitMs, () -> Threads.after(node.session.isDisconnected() ? 0 : connectedMs - limitMs, () -> {
+            if (silent) {
+                node.dispatcher.execute(() -> result.complete(null));
+            }
+        }));
+        return result;
+    }
+
+    /** @param clean whether the session is closed; otherwise it is left to expire */
+    CompletionStage<Void> leave(boolean clean) {
+        boolean first = node.session.lifecycle.leave();
+        node.connection.close();
+        node.ha.close();
+        node.nearCaches().close();
+        node.readiness.close();
+        node.dispatcher.cancelTimers();
+        CompletableFuture<Void> stopped = node.elections.stop(0);
+        CompletionStage<Void> closed = clean ? closeSessionAfter(stopped) : endSession(false);
+        // Repeated calls release too, because a join that was in progress may have started the server since.
+        Stages.then(closed.thenCompose(done -> node.server.release()), () -> {
+            if (first || !clean) {
+                left.complete(null);
+            }
+        });
+        return left;
+    }
+
+    /** If a singleton may still be running, the session is left to expire, so that no successor starts early. */
+    private CompletionStage<Void> closeSessionAfter(CompletableFuture<Void> stopped) {
+        Threads.after(NodeSession.AHEAD_MS, () -> stopped.complete(null));
+        return stopped.thenCompose(done -> node.ha.entryRemoved())
+                .handle((done, failure) -> !Stages.isUnavailable(Stages.unwrap(failure)) && !node.elections.isLeading())
+                .thenCompose(this::endSession);
+    }
+
+    private CompletionStage<Void> endSession(boolean clean) {
+        VxcClient client = node.client();
+        CompletionStage<Void> locks = node.locks.close(clean);
+        CompletionStage<Void> ended = client == null ? locks : clean ? client.shutdown() : client.abandon();
+        node.sessions.end();
+        return locks.thenCompose(done -> ended);
+    }
+}

@@ -1,0 +1,395 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.ClientListener;
+import io.bop.vxc.NodeView;
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcException;
+import io.bop.vxc.VxcOptions;
+import io.bop.vxc.net.Transport;
+import io.bop.vxc.vertx.config.ManagedServer;
+import io.bop.vxc.vertx.config.VxcConfig;
+import io.vertx.core.VertxException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * The client and the session of a node. It reports the client's notifications to the {@link Lifecycle}, and performs
+ * the resulting actions. It runs on the dispatcher; its accessors are thread-safe.
+ */
+final class NodeSession implements ClientListener, Lifecycle.Actions {
+    /** Milliseconds before the session can expire at which a node with exclusive work is suspended, to stop it. */
+    static final long AHEAD_MS = 1000;
+    /** Milliseconds that such a node has to reconnect after a close: a new primary is found within a second. */
+    private static final long GRACE_MS = 3000;
+    /**
+     * Milliseconds that a returning node waits for nodes that lost their sessions with it before it reports their
+     * departure, and for the others to finish taking over its verticles.
+     */
+    private static final long SETTLE_MS = 3000;
+    /** Calls of an application that registers all its addresses, or fills a map, at once. */
+    private static final int CALLS_WAITING_MAX = 262_144;
+    private static final byte[] NO_INFO = new byte[0];
+
+    final Lifecycle lifecycle;
+    private final ClusterNode node;
+    private final VxcConfig config;
+    private final Host host;
+    private final Log log;
+    private final Backoff backoff = new Backoff();
+    private volatile String endpoints;
+    private volatile Transport transport;
+    private volatile VxcClient client;
+    private volatile long id; // of the session in which the node last registered
+    private volatile String obstacle;
+    private volatile Throwable refusal;
+    private volatile boolean disconnected;
+    private long graceMsMin; // guarded by this
+    private byte[] clusterId; // of that session
+    private long epoch;
+
+    NodeSession(ClusterNode node, Host host) {
+        this.node = node;
+        this.host = host;
+        config = node.config();
+        log = node.log();
+        lifecycle = new Lifecycle(this, config.onExpired() != VxcConfig.OnExpired.CLOSE);
+    }
+
+    /** Returns {@code null} before the join. */
+    VxcClient client() {
+        return client;
+    }
+
+    long id() {
+        return id;
+    }
+
+    boolean isDisconnected() {
+        return disconnected;
+    }
+
+    /** Returns why the node cannot join or rejoin yet, or {@code null} if no reason is known. */
+    String obstacle() {
+        return obstacle;
+    }
+
+    /** Returns why the cluster refuses the rejoin until an operator acts, or {@code null} if it does not. */
+    Throwable refusal() {
+        return refusal;
+    }
+
+    VxcOptions options() {
+        return config.clientOptions(endpoints)
+                .transport(transport)
+                .queueMax(CALLS_WAITING_MAX)
+                .callObserver(node.activity())
+                .executor(node.dispatcher);
+    }
+
+    /** Returns the grace period that applies to locks, or 0 if they last for the session timeout. */
+    long lockGraceMs() {
+        return config.closeGraceForLocks() ? Math.max(config.closeGraceMs(), GRACE_MS) : 0;
+    }
+
+    /** From now on, the node is suspended well before any other node can see it leave. May be repeated. */
+    synchronized void suspendAhead() {
+        graceMsMin = GRACE_MS;
+        loseLocksAhead();
+    }
+
+    /** From now on, a leader has time to stop before its lock can pass to another node. May be repeated. */
+    synchronized void loseLocksAhead() {
+        client.doubtAhead(AHEAD_MS, graceMsMin);
+    }
+
+    // ---- joining ----
+
+    CompletionStage<Void> open(String at, Transport via) {
+        if (events().state() == Lifecycle.State.LEFT) {
+            throw ClusterNode.hasLeft();
+        }
+        endpoints = at;
+        transport = via;
+        try {
+            client = VxcClient.create(options()
+                    .closeGraceMs(Math.max(config.closeGraceMs(), lockGraceMs()))
+                    .withdrawRegistrationsMs(config.closeGraceMs())
+                    .locksOutlastGrace(!config.closeGraceForLocks())
+                    .deltaEvents(true)
+                    .listener(this));
+        } catch (IllegalArgumentException e) { // unusable TLS or token files
+            throw new VertxException("cannot join the cluster at " + at + ": " + e.getMessage(), e, true);
+        }
+        ManagedServer server = node.server.get();
+        LongFunction<CompletionStage<Void>> enter = session -> {
+            events().sessionOpened();
+            return server == null ? enter(session, Supplier::get) : node.server.expireDeparted(client)
+                    .thenComposeAsync(done -> enter(session, Supplier::get), node.dispatcher);
+        };
+        return new JoinAttempts(config, log, client, server, this::isJoining, enter).run(at, node.server.startMs());
+    }
+
+    /** Returns false if the node has left meanwhile. */
+    boolean joined() {
+        obstacle = null;
+        if (!events().joined()) {
+            return false;
+        }
+        log.info("node " + node.id() + " has joined the cluster at " + endpoints);
+        if (node.connection.hasListeners()) {
+            suspendAhead();
+        }
+        return true;
+    }
+
+    private boolean isJoining() {
+        return lifecycle.state() == Lifecycle.State.JOINING;
+    }
+
+    private CompletionStage<Void> enter(long session, MemberWatch.Attempts attempts) {
+        // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
+        // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
+        // They also outlast a site failover, so that the verticles of nodes in the lost site are failed over.
+        byte[] cluster = client.server().clusterId();
+        epoch = client.epoch();
+        String obsoleteMap = Arrays.equals(cluster, clusterId) && session > id ? null : HaRegistry.MAP;
+        CompletionStage<Void> addresses = node.registrations.sessionStarted();
+        return new MemberWatch(client, node.sessions, node.members, node.directory, node.registrations::flush)
+                .start(attempts, () -> register(obsoleteMap))
+                .thenCompose(done -> {
+                    clusterId = cluster;
+                    id = session;
+                    return addresses;
+                });
+    }
+
+    /** Only a node that is starting may destroy the ephemeral state: one that rejoins still depends on it. */
+    private CompletionStage<NodeView> register(String obsoleteMap) {
+        byte[] info = node.info() == null ? NO_INFO : NodeInfos.encode(node.info());
+        if (!isJoining() || config.ephemeral().isEmpty()) {
+            return client.nodes().joinWithView(node.id(), info, obsoleteMap);
+        }
+        return new EphemeralStart(config, node.dispatcher, reason -> obstacle = reason)
+                .run(() -> client.nodes().start(node.id(), info, obsoleteMap, config.ephemeral()));
+    }
+
+    // ---- actions ----
+
+    @Override
+    public void connect() {
+        node.members.back(node.ha::restartVerticles);
+        node.connection.connected();
+    }
+
+    @Override
+    public void suspend() {
+        node.connection.suspended();
+        node.members.cutOff(node.ha.cutOff());
+    }
+
+    @Override
+    public void lose(String reason) {
+        node.members.sessionLost();
+        node.connection.lost();
+        String message = "node " + node.id() + " has lost its cluster membership (" + reason + ") and is ";
+        if (config.onExpired() == VxcConfig.OnExpired.CLOSE) {
+            log.error(message + "closing because onExpired is \"close\"", null);
+        } else {
+            log.warn(message + "rejoining");
+        }
+    }
+
+    @Override
+    public void closeVertx() {
+        node.sessions.end();
+        host.closeVertx();
+    }
+
+    @Override
+    public void restoreRegistrations() {
+        log.warn("node " + node.id() + " registers its consumers again, because it was disconnected for longer than"
+                + " closeGraceMs");
+        node.registrations.restoreOwn();
+    }
+
+    @Override
+    public void rejoin(long step) {
+        CompletionStage<Void> registered = client
+                .openSession(config.sessionTimeoutMs(), config.clientName(), VxcClient.FOREVER)
+                .thenCompose(session -> {
+                    events().sessionOpened();
+                    return enter(session, new UntilPermitted(step));
+                })
+                .thenCompose(done -> node.registrations.addAllAgain());
+        node.sessions.next();
+        Stages.whenDone(registered, (done, failure) -> {
+            if (failure == null) {
+                events().done(step);
+            } else {
+                events().failed(step, failure);
+            }
+        });
+    }
+
+    /** A node that may not rejoin keeps its new session, and with it the watches that are still permitted. */
+    private final class UntilPermitted implements MemberWatch.Attempts {
+        private final long step;
+
+        UntilPermitted(long step) {
+            this.step = step;
+        }
+
+        @Override
+        public <T> CompletionStage<T> run(Supplier<CompletionStage<T>> call) {
+            CompletableFuture<T> result = new CompletableFuture<>();
+            Stages.whenDone(Stages.of(call), (done, failure) -> {
+                if (!Stages.isDeniedOrLimited(failure) || !lifecycle.isCurrent(step)) {
+                    Stages.complete(result, done, failure);
+                    return;
+                }
+                cannotRejoin(failure);
+                node.dispatchAfter(backoff.after(failure),
+                        () -> Stages.into(result, lifecycle.isCurrent(step) ? run(call) : Stages.failed(failure)));
+            });
+            return result;
+        }
+    }
+
+    private void cannotRejoin(Throwable failure) {
+        if (!Objects.equals(failure.getMessage(), obstacle)) {
+            obstacle = failure.getMessage();
+            log.warn("node " + node.id() + " cannot rejoin the cluster yet: " + obstacle);
+        }
+        refusal = Stages.isDeniedOrLimited(failure) ? failure : null;
+        if (refusal != null) {
+            node.registrations.refused();
+        }
+    }
+
+    @Override
+    public void backOff(long step, Throwable failure) {
+        node.registrations.sessionEnded();
+        cannotRejoin(failure);
+        long delayMs = backoff.after(failure);
+        Stages.then(client.closeSession(), () -> node.dispatchAfter(delayMs, () -> events().done(step)));
+    }
+
+    @Override
+    public void settle(long step) {
+        log.info("node " + node.id() + " has rejoined the cluster");
+        obstacle = null;
+        refusal = null;
+        backoff.reset();
+        settle(step, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS));
+    }
+
+    /** An outage or a site failover expires all sessions together, and their nodes rejoin within moments. */
+    private void settle(long step, long deadlineNs) {
+        if (lifecycle.isCurrent(step) && node.members.missesNodes() && System.nanoTime() - deadlineNs < 0) {
+            node.sessions.later(() -> settle(step, deadlineNs));
+        } else {
+            finish(step, node.ha.rejoined(deadlineNs, () -> lifecycle.isCurrent(step)));
+        }
+    }
+
+    @Override
+    public void resume(long step) {
+        finish(step, node.ha.back());
+    }
+
+    private void finish(long step, CompletionStage<?> action) {
+        Stages.whenDone(action, node.dispatcher, (done, failure) -> events().done(step));
+    }
+
+    // ---- notifications ----
+
+    private Lifecycle events() {
+        node.dispatcher.assertHere();
+        return lifecycle;
+    }
+
+    @Override
+    public void disconnected(String reason) {
+        node.nearCaches().barrier();
+        node.outage.disconnected();
+        if (lifecycle.isActive() && !disconnected) {
+            disconnected = true;
+            log.warn("lost the connection to the cluster, reconnecting: " + reason);
+        }
+    }
+
+    @Override
+    public void denied(VxcException reason) {
+        if (lifecycle.isActive()) {
+            log.warn("the cluster denied access to node " + node.id() + ", which keeps retrying: "
+                    + reason.getMessage());
+        }
+    }
+
+    @Override
+    public void connected(long session) {
+        node.outage.end();
+        if (lifecycle.isActive() && session != 0) {
+            disconnected = false;
+            log.info("connected to the cluster");
+        }
+    }
+
+    @Override
+    public void sessionDoubtful(long session) {
+        node.nearCaches().barrier();
+        node.outage.begin();
+        if (lifecycle.isActive()) {
+            log.warn(client.epoch() > epoch
+                    ? "a site failover has started epoch " + client.epoch() + " and ended the session: until node "
+                            + node.id() + " has a new one, it is suspended and its HA verticles are stopped"
+                    : "the cluster has not responded for so long that the session may have expired"
+                            + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
+                            + ", and less applies after a closed connection): until it responds, this node is"
+                            + " suspended and its HA verticles are stopped");
+        }
+        events().sessionDoubtful();
+    }
+
+    @Override
+    public void sessionConfirmed(long session) {
+        node.outage.end();
+        if (lifecycle.isActive()) {
+            log.info("the cluster is responding again: node " + node.id() + " is still a member");
+        }
+        events().sessionConfirmed();
+    }
+
+    @Override
+    public void sessionLost(long session, String reason) {
+        node.activity().sessionLosses.increment();
+        node.locks.sessionLost(session);
+        node.registrations.sessionEnded();
+        events().sessionLost(reason);
+    }
+
+    @Override
+    public void registrationsWithdrawn() {
+        events().registrationsWithdrawn();
+    }
+
+    @Override
+    public void lockLost(String name, long token, String reason) {
+        log.warn("lock " + name + " (fencing token " + token + ") was lost: " + reason);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        if (lifecycle.isActive()) {
+            log.error("node " + node.id() + " is closing because its connection to the cluster has failed", cause);
+            node.connection.lost();
+            node.leave();
+            host.closeVertx();
+        }
+    }
+}
