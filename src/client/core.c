@@ -22,6 +22,7 @@ int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **ou
     core->random = options->random_seed | 1;
     core->next_due_ms = UINT64_MAX;
     TAILQ_INIT(&core->pending);
+    TAILQ_INIT(&core->waiters.list);
     TAILQ_INIT(&core->loans);
     TAILQ_INIT(&core->held);
     TAILQ_INIT(&core->session.locks);
@@ -43,6 +44,7 @@ void vxc_core_free(struct vxc_core *core)
         return;
     }
     vxc_core_release(core);
+    vxc_waiters_recall(core, UINT64_MAX);
     while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
         vxc_core_fail(core, p, VXC_ECANCELED,
                       p->read || !vxc_core_may_have_executed(p)
@@ -114,12 +116,14 @@ void vxc_core_enter(struct vxc_core *core)
 
 /* ---- requests ---- */
 
-static void leave_state(struct vxc_core *core, const struct pending *p)
+static void leave_state(struct vxc_core *core, struct pending *p)
 {
     core->waiting_count -= p->state == PENDING_WAITING;
     if (p->state == PENDING_SENT) {
         core->sent_count--;
         vxc_window_remove(core, p);
+    } else if (p->state == PENDING_QUEUED) {
+        vxc_waiters_leave(core, p);
     }
 }
 
@@ -129,6 +133,9 @@ void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state 
     p->state = state;
     core->waiting_count += state == PENDING_WAITING;
     core->sent_count += state == PENDING_SENT;
+    if (state == PENDING_QUEUED) {
+        vxc_waiters_enter(core, p);
+    }
 }
 
 /* Takes the request off the list first: its callback may submit the next one. */
@@ -136,9 +143,10 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
 {
     struct vxc_reply final = *reply;
 
+    leave_state(core, p);
+    vxc_waiters_forget(core, p);
     TAILQ_REMOVE(&core->pending, p, link);
     core->pending_count--;
-    leave_state(core, p);
     final.sequence = p->sequence;
     vxc_core_output_release(core, p);
     vxc_core_note_lock(core, p, &final);
@@ -187,14 +195,17 @@ static void retry_write_later(struct vxc_core *core, struct pending *p, uint64_t
 
 static uint64_t floor_now(const struct vxc_core *core)
 {
-    const struct pending *p;
+    const struct pending *p = TAILQ_FIRST(&core->waiters.list);
+    const uint64_t oldest =
+        p != NULL && !core->has_shared_locks ? p->sequence : core->session.next_sequence;
+
     TAILQ_FOREACH(p, &core->pending, link)
     {
         if (p->sequence != 0) {
-            return p->sequence - 1;
+            return vxc_min_u64(p->sequence, oldest) - 1;
         }
     }
-    return core->session.next_sequence - 1;
+    return oldest - 1;
 }
 
 static int write_frame(struct vxc_core *core, struct pending *p, uint64_t now_ms)
@@ -285,6 +296,7 @@ void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
 static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     vxc_core_note_release(core, p);
+    p->order = core->next_order++;
     TAILQ_INSERT_TAIL(&core->pending, p, link);
     core->pending_count++;
     core->waiting_count++;
@@ -375,7 +387,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     size_t lent_at = 0;
     int rv;
 
-    if (vxc_core_pending(core) >= VXC_CLIENT_PENDING_MAX) {
+    if (vxc_core_pending(core) - core->waiters.count >= VXC_CLIENT_PENDING_MAX) {
         return vxc_error_set(err, VXC_EBUSY, "too many requests in flight; the limit is %u",
                              VXC_CLIENT_PENDING_MAX);
     }
@@ -484,6 +496,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
     }
     core->state = VXC_CORE_DOWN;
     vxc_core_output_clear(core); /* what was lent needs no copy now */
+    vxc_waiters_recall(core, UINT64_MAX);
     (void)snprintf(text, sizeof text,
                    "the connection was lost before the response (%s); the outcome is unknown",
                    reason);

@@ -21,8 +21,8 @@
  * The hello reply must show an acceptable cluster id and epoch before anything else is sent. The
  * sequenced requests at the front of the list then follow a resume without waiting for its reply.
  *
- * An acquire that was told `queued` keeps its place, and holds the floor down, until its outcome
- * comes. After a break it is sent again and finds its place.
+ * A queued acquire does not count as in flight, and holds back the floor only before state format
+ * 6. After a disconnect it is sent again and finds its place.
  */
 #ifndef VXC_CLIENT_CORE_H
 #define VXC_CLIENT_CORE_H

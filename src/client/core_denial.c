@@ -90,6 +90,7 @@ void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
     struct core_session *s = &core->session;
     struct vxc_error expired = {0};
 
+    vxc_waiters_recall(core, UINT64_MAX);
     deny_requests(core, reason);
     vxc_core_give_up_session(core, VXC_EDENIED, reason);
     if (s->id == 0) {

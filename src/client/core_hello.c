@@ -6,9 +6,10 @@
 
 #include <stdio.h>
 
-#define FEATURE_CLUSTER_ID 128u /* see vxc_core_on_hello_event() */
-#define FEATURE_SESSION    256u /* a session request follows, so the primary must be ready */
-#define FEATURE_RESUME     512u /* that request is a resume */
+#define FEATURE_CLUSTER_ID   128u  /* see vxc_core_on_hello_event() */
+#define FEATURE_SESSION      256u  /* a session request follows, so the primary must be ready */
+#define FEATURE_RESUME       512u  /* that request is a resume */
+#define FEATURE_SHARED_LOCKS 1024u /* the floor may pass a queued acquire */
 
 static uint64_t unreachable_term(const struct vxc_core *core)
 {
@@ -24,7 +25,7 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
-    hello.hello.features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID |
+    hello.hello.features |= FEATURE_RENEWALS | FEATURE_SHARED_LOCKS | FEATURE_CLUSTER_ID |
                             (core->session.wanted ? FEATURE_SESSION : 0) |
                             (core->session.id != 0 ? FEATURE_RESUME : 0);
     if (core->probing) {
@@ -74,6 +75,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
     }
     core->server = server;
     core->reported_epoch = h->epoch;
+    core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
     vxc_core_note_primary(core, h->primary ? vxc_slice(NULL, 0) : h->primary_address);
     return 0;
 }
@@ -181,6 +183,7 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
 {
     int rv;
 
+    core->has_shared_locks = (m->hello_reply.features & FEATURE_SHARED_LOCKS) != 0;
     if (core->state != VXC_CORE_READY || core->leaving) {
         return 0; /* a hello reply will follow */
     }

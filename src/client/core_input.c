@@ -155,6 +155,11 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     }
     vxc_window_measure(core, p, now_ms);
     vxc_payload_reply_of(m, &reply, &text);
+    if (reply.code == VXC_ESEQUENCE && p->was_queued) {
+        /* The floor has passed it, and it neither waits nor holds the lock. */
+        reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
+        reply.message = "the lock request was canceled";
+    }
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* Asked again after the wait was over: the same answer as by event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
@@ -189,10 +194,8 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         }
         vxc_core_lose_session(core, reply.message);
     } else if (is_queued(p, frame, m)) {
-        if (p->state == PENDING_SENT) {
-            vxc_core_move(core, p, PENDING_QUEUED);
-            vxc_core_notice(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
-        }
+        vxc_core_move(core, p, PENDING_QUEUED);
+        vxc_core_notice(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
     } else if (reply.code == VXC_EDENIED ||
                (p->ever_sent && !is_result_of_all_attempts(reply.code))) {
         vxc_core_fail_attempt(core, p, reply.code, reply.message);
@@ -207,14 +210,8 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
                             uint64_t now_ms)
 {
     struct vxc_reply reply = {.message = "", .index = e->index};
-    struct pending *p;
+    struct pending *p = vxc_core_find_acquire(core, e->acquire_sequence);
 
-    TAILQ_FOREACH(p, &core->pending, link)
-    {
-        if (p->kind == VXC_KIND_LOCK_ACQUIRE && p->sequence == e->acquire_sequence) {
-            break;
-        }
-    }
     if (p == NULL) {
         return; /* repeated, or its caller gave up */
     }

@@ -16,10 +16,11 @@
 #define BUSY_RETRY_MS_MAX 250u
 #define SECRET_SIZE_MAX   64u
 #define ADDRESS_SIZE_MAX  300u
-#define FEATURE_MEMBERS   4u  /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING   8u  /* in hello: see vxc_core_must_park() */
-#define FEATURE_PROBE     16u /* in hello: it only checks the cluster id */
-#define FEATURE_RENEWALS  64u /* in hello: send unrequested renewals and fragments */
+#define FEATURE_MEMBERS   4u    /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING   8u    /* in hello: see vxc_core_must_park() */
+#define FEATURE_PROBE     16u   /* in hello: it only checks the cluster id */
+#define FEATURE_RENEWALS  64u   /* in hello: send unrequested renewals and fragments */
+#define WAITER_BUCKETS    1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */
@@ -40,6 +41,8 @@ TAILQ_HEAD(held_list, held);
 
 struct pending {
     TAILQ_ENTRY(pending) link;
+    LIST_ENTRY(pending) of_bucket; /* valid if was_queued */
+    uint64_t order;                /* of submission */
     uint16_t kind;
     enum pending_state state;
     bool read;
@@ -48,6 +51,8 @@ struct pending {
     bool too_stale;        /* … that a node has rejected because of the staleness limit */
     bool ever_sent;        /* on any connection: then it may have taken effect */
     bool internal;         /* the core's own: nobody waits for it */
+    bool was_queued;       /* an acquire that has been PENDING_QUEUED */
+    bool can_time_out;     /* an acquire with a limited wait that has not been canceled */
     uint8_t flags;         /* of its frame */
     uint8_t busy_count;    /* answers "busy" so far */
     uint32_t request_id;   /* on this connection, while SENT or QUEUED */
@@ -162,6 +167,13 @@ struct core_window {
     uint64_t held_ms;                    /* and have since then */
 };
 
+struct core_waiters {
+    struct pending_list list; /* the requests in PENDING_QUEUED, in order */
+    uint64_t due_ms;          /* none of their deadlines is earlier */
+    size_t count;             /* of the requests with was_queued, in any state */
+    LIST_HEAD(, pending) buckets[WAITER_BUCKETS]; /* the same requests, by sequence */
+};
+
 struct vxc_core {
     struct vxc_core_options options;
     struct vxc_buffer namespace_name;
@@ -183,13 +195,16 @@ struct vxc_core {
     struct core_session session;
     struct vxc_server server;
     uint64_t reported_epoch; /* by the server; 0 = a release without sites */
+    bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
     bool has_report;         /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
     char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
     char trouble[VXC_ERROR_TEXT_MAX];   /* why the last attempt at a connection that serves ended */
 
-    struct pending_list pending;
-    size_t pending_count;
+    struct core_waiters waiters;
+    struct pending_list pending; /* all other requests, in order */
+    uint64_t next_order;
+    size_t pending_count; /* including the waiters */
     size_t waiting_count; /* of them, those in PENDING_WAITING … */
     size_t sent_count;    /* … and in PENDING_SENT */
     struct vxc_buffer in;
@@ -277,7 +292,7 @@ void vxc_core_enter(struct vxc_core *core);
 void vxc_core_send_hello(struct vxc_core *core);
 int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
-/* The node repeats its hello reply as an event when the cluster gets its id. */
+/* The node repeats its hello reply as an event when the cluster gets its id or a feature. */
 int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
 /* Has the client seen a higher epoch than this one? */
@@ -347,6 +362,16 @@ void vxc_window_measure(struct vxc_core *core, const struct pending *p, uint64_t
 bool vxc_window_hold(struct vxc_core *core, uint64_t now_ms);
 /* True for a held write that would probably time out if it were sent now. */
 bool vxc_window_is_too_late(const struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+
+/* core_waiter.c */
+/* A request enters or leaves PENDING_QUEUED, or completes. */
+void vxc_waiters_enter(struct vxc_core *core, struct pending *p);
+void vxc_waiters_leave(struct vxc_core *core, struct pending *p);
+void vxc_waiters_forget(struct vxc_core *core, struct pending *p);
+/* Moves the waiters with a deadline up to this one to PENDING_WAITING. UINT64_MAX: all of them. */
+void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max);
+/* NULL if it has completed. */
+struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
 
 /* core_lock.c */
 /* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */

@@ -20,6 +20,7 @@ int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
     if (p->kind != VXC_KIND_LOCK_ACQUIRE || p->sequence == 0) {
         return 0;
     }
+    p->can_time_out = request->number > 0;
     cancel = vxc_request(VXC_CALL_LOCK_CANCEL);
     cancel.name = request->name;
     cancel.id = p->sequence;
@@ -50,6 +51,10 @@ void vxc_core_give_up_acquires(struct vxc_core *core)
 {
     struct pending *p;
 
+    TAILQ_FOREACH(p, &core->waiters.list, link)
+    {
+        cancel_acquire(core, p);
+    }
     TAILQ_FOREACH(p, &core->pending, link)
     {
         cancel_acquire(core, p);
@@ -107,6 +112,13 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
     if (!decode_release(p, &m)) {
         return;
     }
+    if (m.kind == VXC_KIND_LOCK_CANCEL) {
+        struct pending *acquire = vxc_core_find_acquire(core, m.lock_cancel.acquire_sequence);
+
+        if (acquire != NULL) {
+            acquire->can_time_out = false;
+        }
+    }
     TAILQ_FOREACH(lock, &core->session.locks, link)
     {
         if (releases(&m, lock) && !lock->releasing &&
@@ -140,7 +152,7 @@ static struct held_lock *mark_held(struct vxc_core *core, const struct pending *
 
 /* The same for grants that have not been delivered. The retry of an acquire returns the stored
  * grant, even if the lock has been released since. */
-static void mark_pending(struct vxc_core *core, const struct pending *p,
+static void mark_pending(struct pending_list *list, const struct pending *p,
                          const struct vxc_message *m, const struct vxc_reply *reply)
 {
     struct pending *acquire;
@@ -148,12 +160,11 @@ static void mark_pending(struct vxc_core *core, const struct pending *p,
     if (p->released_sequence != 0 || (reply->code == 0 && !reply->found)) {
         return;
     }
-    TAILQ_FOREACH(acquire, &core->pending, link)
+    TAILQ_FOREACH(acquire, list, link)
     {
         const bool may_precede = acquire->sequence < p->sequence || p->busy_count > 0;
-        const bool still_waits = reply->code == 0 && acquire->state == PENDING_QUEUED;
 
-        if (acquire->lock != NULL && may_precede && !still_waits && releases(m, acquire->lock)) {
+        if (acquire->lock != NULL && may_precede && releases(m, acquire->lock)) {
             acquire->lock->releasing = true;
         }
     }
@@ -174,7 +185,10 @@ void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct v
     if (decode_release(p, &m)) {
         struct held_lock *released = mark_held(core, p, &m);
 
-        mark_pending(core, p, &m, reply);
+        mark_pending(&core->pending, p, &m, reply);
+        if (reply->code != 0) { /* it may yet be applied, after their grants */
+            mark_pending(&core->waiters.list, p, &m, reply);
+        }
         if (released != NULL && reply->code == 0) {
             forget_lock(core, released);
         }

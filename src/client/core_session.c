@@ -210,6 +210,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
     core->session.wanted = false;
     core->session.lost = true;
     core->session.id = 0;
+    vxc_waiters_recall(core, UINT64_MAX);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
         if (p->sequence == 0) {
@@ -353,11 +354,13 @@ static void abandon_sequenced(struct vxc_core *core)
 {
     struct pending *p;
 
+    vxc_waiters_recall(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
         if (p->sequence != 0) {
             vxc_core_unprepare_lock(p);
             p->deadline_ms = 0;
+            p->retry_ms = UINT64_MAX;
             vxc_core_note_due(core, 0);
         }
     }

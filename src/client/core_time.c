@@ -206,6 +206,7 @@ void vxc_core_hurry(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending *p;
 
+    vxc_waiters_recall(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
         p->deadline_ms = p->deadline_ms < now_ms ? p->deadline_ms : now_ms;
@@ -219,6 +220,7 @@ static void serve_requests(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending *p, *next;
 
+    vxc_waiters_recall(core, now_ms);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
         if (p->deadline_ms <= now_ms || vxc_window_is_too_late(core, p, now_ms)) {
@@ -227,7 +229,7 @@ static void serve_requests(struct vxc_core *core, uint64_t now_ms)
         }
     }
     vxc_core_write_waiting(core, now_ms);
-    core->next_due_ms = UINT64_MAX;
+    core->next_due_ms = core->waiters.due_ms;
     TAILQ_FOREACH(p, &core->pending, link)
     {
         vxc_core_note_due(core, p->deadline_ms);

@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import io.bop.vxc.core.Call;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -8,12 +9,13 @@ import java.util.function.Consumer;
 /**
  * Which calls are under way, and which wait in front. At most {@link Limits#PENDING_MAX} calls and
  * {@link Limits#PENDING_BYTES_MAX} bytes of them are under way; more wait, in order, as far as the client was made with
- * a queue. Thread-safe.
+ * a queue. An acquire stops counting once the server has queued it. Thread-safe.
  */
 final class Admission {
     private final int queueMax;
     private final Consumer<ClientCall<?>> start;
     private final Deque<ClientCall<?>> queue = new ArrayDeque<>();
+    private final Consumer<Call> slotOwner = this::free;
     private long queueBytes;
     private int count;
     private long bytes;
@@ -39,7 +41,11 @@ final class Admission {
     }
 
     /** A call that was started is under way no more. */
-    synchronized void leave(ClientCall<?> call) {
+    void leave(ClientCall<?> call) {
+        call.releaseSlot();
+    }
+
+    private synchronized void free(Call call) {
         count--;
         bytes -= call.size();
         for (ClientCall<?> next; (next = queue.peek()) != null && fits(next); ) {
@@ -57,6 +63,7 @@ final class Admission {
     private void take(ClientCall<?> call) {
         count++;
         bytes += call.size();
+        call.holdSlot(slotOwner);
         start.accept(call);
     }
 }

@@ -3,6 +3,7 @@ package io.bop.vxc.core;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.function.Consumer;
 
 /**
  * A request and the callbacks for its outcome. Exactly one of {@link #done} and {@link #failed} is called, once, on the
@@ -17,6 +18,7 @@ public abstract class Call {
     long timeoutMs;
     final boolean stale;
     private long sequence;
+    private Consumer<Call> slotOwner; // null unless it counts as in flight
     /** The only session in which a write may be sent, or 0 for any. Set it before the call is submitted. */
     protected long session;
 
@@ -56,6 +58,20 @@ public abstract class Call {
     /** Returns the number of bytes that the call holds while it is in flight. */
     public int size() {
         return payload.length;
+    }
+
+    /** Records that the call counts against a limit of calls in flight, whose owner {@link #releaseSlot} notifies. */
+    public final void holdSlot(Consumer<Call> owner) {
+        slotOwner = owner;
+    }
+
+    /** The call is no longer in flight: it has completed, or is an acquire that the server has queued. Idempotent. */
+    public final void releaseSlot() {
+        Consumer<Call> owner = slotOwner;
+        slotOwner = null;
+        if (owner != null) {
+            owner.accept(this);
+        }
     }
 
     /** Deducts the time that the call was queued before submission from its timeout. */

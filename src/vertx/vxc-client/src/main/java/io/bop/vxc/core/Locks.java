@@ -4,6 +4,7 @@ import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,10 +28,12 @@ final class Locks {
     }
 
     private final Map<Long, Held> byToken = new LinkedHashMap<>();
+    private final Map<Long, Held> bySequence = new HashMap<>();
     private final Set<Long> usable = ConcurrentHashMap.newKeySet(); // the tokens that no submitted call can release
 
     void granted(Held lock, boolean isUsable) {
         byToken.put(lock.token, lock);
+        bySequence.put(lock.sequence, lock);
         if (isUsable) {
             usable.add(lock.token);
         }
@@ -60,7 +63,8 @@ final class Locks {
         }
         Message request = call.request();
         if (call.kind == Kind.LOCK_CANCEL) {
-            return tokens(held -> held.sequence == request.number("acquire_sequence"));
+            Held held = bySequence.get(request.number("acquire_sequence"));
+            return held == null ? Collections.emptyList() : Collections.singletonList(held.token);
         }
         return request.number("token") != 0 ? Collections.singletonList(request.number("token"))
                 : tokens(held -> Arrays.equals(held.name, request.bytes("lock")));
@@ -77,7 +81,11 @@ final class Locks {
     /** Takes it off; {@code null} when it is not held under this token. */
     Held take(long token) {
         disable(token);
-        return byToken.remove(token);
+        Held lock = byToken.remove(token);
+        if (lock != null) {
+            bySequence.remove(lock.sequence);
+        }
+        return lock;
     }
 
     /** Takes all off. */
@@ -85,6 +93,7 @@ final class Locks {
         Held[] all = byToken.values().toArray(new Held[0]);
         disableAll();
         byToken.clear();
+        bySequence.clear();
         return all;
     }
 }

@@ -30,6 +30,7 @@ final class Pending {
     State state = State.WAITING;
     boolean everSent; // on any connection: then it may have taken effect
     boolean abandoned; // an acquire that is being canceled on the server
+    boolean wasQueued; // an acquire that has been QUEUED
     boolean ended;
     int busyCount; // answers "busy" so far
     String busyText = "the server is busy; retry later"; // the reason in the latest of them

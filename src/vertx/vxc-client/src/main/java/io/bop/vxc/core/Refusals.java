@@ -141,6 +141,9 @@ final class Refusals {
                     fail(p, error, text);
                 }
                 break;
+            case ESEQUENCE:
+                takeBelowFloor(p, m);
+                break;
             case EBUSY: // what it means to a change of the membership is for its caller to read
                 if (p.kind.has(Trait.MEMBERSHIP)) {
                     fail(p, error, text);
@@ -195,6 +198,17 @@ final class Refusals {
         requests.fail(p, VxcException.failed(VxcError.EUNSUPPORTED, error == VxcError.EUNSUPPORTED ? text
                 : "a watch of map changes needs release 0.3.0 or later, but the primary is older: upgrade all members"
                         + " (see vxc status)"));
+    }
+
+    /** For an acquire that the floor has passed, this means that it neither waits nor holds the lock. */
+    private void takeBelowFloor(Pending p, Message m) {
+        if (!p.wasQueued) {
+            fail(p, VxcError.ESEQUENCE, Replies.text(m));
+        } else if (p.abandoned || p.call.request().number("wait_ms") < 0) {
+            fail(p, VxcError.ECANCELED, "the lock request was canceled");
+        } else {
+            requests.finish(p, Replies.notAcquired(m.number("index")));
+        }
     }
 
     private void takeSessionGone(Pending p, String text) {

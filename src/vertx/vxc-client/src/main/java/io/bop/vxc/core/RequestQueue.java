@@ -7,6 +7,7 @@ import io.bop.vxc.core.Pending.State;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -20,8 +21,8 @@ import java.util.function.Predicate;
  * that can be retried are resent in order. The floor in each sequenced request is one less than the oldest unanswered
  * sequence number.
  *
- * <p>A queued acquire stays here, and holds back the floor, until its outcome arrives. After a disconnect it is resent,
- * which reattaches it to its place in the lock's queue.
+ * <p>A queued acquire stays here until its outcome arrives, but holds back the floor only before state format 6. After
+ * a disconnect it is resent, which reattaches it to its place in the lock's queue.
  */
 final class RequestQueue {
     /** Learns how calls end, before their callers do. */
@@ -41,6 +42,7 @@ final class RequestQueue {
     private final PendingList pending = new PendingList(this::settled);
     private final SendWindow window = new SendWindow();
     private long dueMs = Long.MAX_VALUE; // no deadline or retry is earlier
+    private long queuedDueMs = Long.MAX_VALUE; // no deadline of a queued acquire is earlier
     private long outstandingSinceMs;
 
     RequestQueue(Output out, PrimarySearch search, Random random, Observer observer) {
@@ -127,6 +129,30 @@ final class RequestQueue {
         if (p.state == State.SENT) {
             p.everSent = true;
             pending.move(p, State.QUEUED);
+            queuedDueMs = Math.min(queuedDueMs, p.deadlineMs);
+            p.wasQueued = true;
+            p.call.releaseSlot();
+        }
+    }
+
+    void setFloorPassesQueued(boolean passes) {
+        pending.floorPassesQueued = passes;
+    }
+
+    /** Returns the queued acquires with a deadline up to this one to the list, to be resent or failed. */
+    private void recallQueued(long deadlineMsMax) {
+        if (queuedDueMs > deadlineMsMax) {
+            return;
+        }
+        queuedDueMs = Long.MAX_VALUE;
+        List<Pending> queued = pending.queued();
+        for (int i = queued.size() - 1; i >= 0; i--) {
+            Pending p = queued.get(i);
+            if (p.deadlineMs <= deadlineMsMax) {
+                retry(p);
+            } else {
+                queuedDueMs = Math.min(queuedDueMs, p.deadlineMs);
+            }
         }
     }
 
@@ -163,6 +189,7 @@ final class RequestQueue {
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     void disconnected(String reason) {
         window.disconnected();
+        recallQueued(Long.MAX_VALUE);
         forEach(p -> p.state != State.WAITING, p -> {
             p.everSent |= p.receipt.isSent(); // an incomplete frame cannot have been executed
             if (p.repeatable || !p.everSent) {
@@ -190,6 +217,7 @@ final class RequestQueue {
         if (nowMs < dueMs) {
             return;
         }
+        recallQueued(nowMs);
         forEach(p -> p.deadlineMs <= nowMs || window.isTooLate(p, nowMs), p -> {
             window.measure(p, nowMs);
             failOverdue(p);
@@ -197,7 +225,7 @@ final class RequestQueue {
         if (maySend && !search.isLeaving()) {
             sendWaiting(nowMs);
         }
-        dueMs = Long.MAX_VALUE;
+        dueMs = queuedDueMs;
         for (Pending p = pending.first(); p != null; p = p.next) {
             schedule(p.deadlineMs);
             if (p.state == State.WAITING && p.retryMs > nowMs) {
@@ -250,11 +278,13 @@ final class RequestQueue {
     }
 
     void failAll(VxcError error, String text) {
+        recallQueued(Long.MAX_VALUE);
         forEach(p -> true, p -> fail(p,
                 !p.read && p.mayHaveExecuted() ? VxcException.unknown(error, text) : VxcException.failed(error, text)));
     }
 
     void failSequenced(Function<Pending, VxcException> failure) {
+        recallQueued(Long.MAX_VALUE);
         forEach(p -> p.sequence != 0, p -> fail(p, failure.apply(p)));
     }
 
@@ -268,8 +298,8 @@ final class RequestQueue {
     }
 
     void cancel(Call call) {
-        Pending p = find(candidate -> candidate.call == call);
-        if (p == null) {
+        Pending p = call.sequence() != 0 ? ofSequence(call.sequence()) : find(candidate -> candidate.call == call);
+        if (p == null || p.call != call) {
             return;
         }
         if (!p.mayHaveExecuted()) {
@@ -333,7 +363,7 @@ final class RequestQueue {
         return p;
     }
 
-    /** The action may complete its call. */
+    /** Omits queued acquires. The action may complete its call. */
     private void forEach(Predicate<Pending> filter, Consumer<Pending> action) {
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;

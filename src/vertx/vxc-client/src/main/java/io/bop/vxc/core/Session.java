@@ -122,6 +122,7 @@ final class Session {
      */
     void servedBy(ServerInfo server) {
         locksIgnoreClose = locksOutlastGrace && server.hasSharedLockSessions();
+        requests.setFloorPassesQueued(server.hasSharedLockSessions());
     }
 
     void reportWithdrawal(long index) {
