@@ -456,7 +456,8 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     vxc_check(core->state == VXC_CORE_DOWN);
     core->in.size = core->fragments.size = 0;
     vxc_core_output_clear(core);
-    core->ping_open = core->leaving = core->renewing = core->denied = false;
+    core->ping_open = core->leaving = core->renewing = core->denied = core->waives_grace = false;
+    core->hangup_ms = 0;
     core->members_due_ms = UINT64_MAX;
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';

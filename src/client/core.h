@@ -82,6 +82,9 @@ bool vxc_core_keeps_parked(const struct vxc_core *core);
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
 /* A connection that had to be parked was closed, by either side, at closed_ms or later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
+/* The same for the current connection while its input is unread. That may contain the server's
+ * promise that no grace period runs, so no doubt is reported yet. */
+void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms);
 /* True if the connection has carried only hellos, all answered by a node that is not the primary.
  * The driver may then keep it, and later pass it to vxc_core_on_connected() like a new one. */
 bool vxc_core_may_keep(const struct vxc_core *core);

@@ -10,6 +10,7 @@
 #define FEATURE_SESSION      256u  /* a session request follows, so the primary must be ready */
 #define FEATURE_RESUME       512u  /* that request is a resume */
 #define FEATURE_SHARED_LOCKS 1024u /* the floor may pass a queued acquire */
+#define FEATURE_CLOSING      2048u /* announce a deliberate close */
 
 static uint64_t unreachable_term(const struct vxc_core *core)
 {
@@ -25,8 +26,8 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
-    hello.hello.features |= FEATURE_RENEWALS | FEATURE_SHARED_LOCKS | FEATURE_CLUSTER_ID |
-                            (core->session.wanted ? FEATURE_SESSION : 0) |
+    hello.hello.features |= FEATURE_RENEWALS | FEATURE_CLOSING | FEATURE_SHARED_LOCKS |
+                            FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0) |
                             (core->session.id != 0 ? FEATURE_RESUME : 0);
     if (core->probing) {
         hello.hello.features |= FEATURE_PROBE;

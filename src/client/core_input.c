@@ -306,6 +306,10 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t
         on_members(core, m);
         return 0;
     }
+    if (m->kind == VXC_KIND_EVENT_CLOSING) {
+        core->waives_grace = true;
+        return 0;
+    }
     if (m->kind == VXC_KIND_EVENT_LOCK) {
         on_lock_outcome(core, &m->event_lock, now_ms);
         return 0;

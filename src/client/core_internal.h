@@ -238,6 +238,8 @@ struct vxc_core {
     struct core_renewals renewals;
     struct core_window window;
     struct vxc_buffer fragments; /* of an incomplete frame */
+    bool waives_grace;           /* the server has promised that its close starts no grace period */
+    uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
 
     /* other servers */
     bool others;          /* there are some to go to */

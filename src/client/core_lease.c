@@ -49,7 +49,7 @@ bool vxc_core_must_park(const struct vxc_core *core)
     const struct core_session *s = &core->session;
 
     return s->id != 0 && s->least_grace_ms != 0 && core->state != VXC_CORE_DOWN &&
-           (s->is_attached || core->session_id != 0);
+           !core->waives_grace && (s->is_attached || core->session_id != 0);
 }
 
 bool vxc_core_may_park(const struct vxc_core *core, int why)
@@ -73,8 +73,18 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms)
 {
     struct core_session *s = &core->session;
 
+    if (core->hangup_ms != 0 && vxc_core_must_park(core)) {
+        closed_ms = vxc_min_u64(closed_ms, core->hangup_ms);
+    }
     if (s->id != 0 && (s->closed_ms == 0 || closed_ms < s->closed_ms)) {
         s->closed_ms = closed_ms;
+    }
+}
+
+void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms)
+{
+    if (core->hangup_ms == 0) {
+        core->hangup_ms = closed_ms;
     }
 }
 
@@ -82,7 +92,9 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms)
 
 bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms)
 {
-    return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core);
+    return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core) ||
+           (core->hangup_ms != 0 && vxc_core_must_park(core) &&
+            now_ms >= core->hangup_ms + sure_ms(core->session.least_grace_ms));
 }
 
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core)

@@ -39,9 +39,9 @@ static void discard_input(int fd)
     }
 }
 
-/* Reports a connection that the other side has closed. That may have happened long ago if this
+/* The earliest time at which the other side closed it. That may have happened long ago if this
  * process was paused, but neither before it was last seen open nor before its last packet. */
-static void report_end(struct vxc_client *client, int fd, uint64_t seen_open_ms)
+static uint64_t end_ms(struct vxc_client *client, int fd, uint64_t seen_open_ms)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
     struct tcp_info info = {0};
@@ -51,7 +51,7 @@ static void report_end(struct vxc_client *client, int fd, uint64_t seen_open_ms)
         info.tcpi_last_ack_recv < now_ms) {
         seen_open_ms = vxc_max_u64(seen_open_ms, now_ms - info.tcpi_last_ack_recv);
     }
-    vxc_core_on_closed(client->core, seen_open_ms);
+    return seen_open_ms;
 }
 
 static void close_at(struct vxc_parking *parking, size_t index)
@@ -82,7 +82,7 @@ void vxc_parking_turn(struct vxc_client *client)
     for (size_t i = parking->count; i-- > 0;) {
         discard_input(parking->fds[i]);
         if (has_ended(parking->fds[i])) {
-            report_end(client, parking->fds[i], parking->checked_ms);
+            vxc_core_on_closed(client->core, end_ms(client, parking->fds[i], parking->checked_ms));
             close_at(parking, i);
         }
     }
@@ -107,7 +107,7 @@ void vxc_parking_check(struct vxc_client *client)
 {
     vxc_parking_turn(client);
     if (vxc_core_must_park(client->core) && has_ended(client->fd)) {
-        report_end(client, client->fd, client->looked_ms);
+        vxc_core_on_hangup(client->core, end_ms(client, client->fd, client->looked_ms));
     }
 }
 
@@ -124,7 +124,7 @@ void vxc_parking_on_disconnect(struct vxc_client *client, int why)
 {
     struct vxc_parking *parking = &client->parking;
     const uint64_t now_ms = vxc_client_now_ms(client);
-    const bool parks = vxc_core_may_park(client->core, why);
+    const bool parks = vxc_core_may_park(client->core, why) && !has_ended(client->fd);
 
     vxc_parking_check(client);
     if (why == VXC_ELIMIT) { /* a parked connection may occupy the node's last slot */

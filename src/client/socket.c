@@ -505,6 +505,19 @@ static int write_socket(struct vxc_client *client)
     return 0;
 }
 
+/* The unread input may contain the server's announcement of this close. */
+static void on_write_error(struct vxc_client *client, int error)
+{
+    uint8_t byte;
+
+    while (client->fd >= 0 && recv(client->fd, &byte, 1, MSG_PEEK) > 0) {
+        read_socket(client);
+    }
+    if (client->fd >= 0) {
+        disconnect_because(client, VXC_ECLOSED, strerror(error));
+    }
+}
+
 bool vxc_socket_write(struct vxc_client *client)
 {
     return client->fd < 0 || client->connecting || write_socket(client) == 0;
@@ -591,6 +604,6 @@ void vxc_socket_turn(struct vxc_client *client)
         follow_scout(client, found);
     }
     if (client->fd >= 0 && !client->connecting && write_socket(client) == VXC_ECLOSED) {
-        disconnect_because(client, VXC_ECLOSED, strerror(errno));
+        on_write_error(client, errno);
     }
 }

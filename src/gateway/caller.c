@@ -483,6 +483,7 @@ void vxc_caller_leave(struct vxc_caller *caller)
 
 void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason)
 {
+    vxc_caller_announce_close(caller);
     caller->leaving = true;
     caller->leave_code = code;
     caller->leave_reason = reason;

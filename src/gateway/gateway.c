@@ -92,6 +92,7 @@ int vxc_gateway_serves(const struct vxc_gateway *g)
 
 void vxc_gateway_close(struct vxc_gateway *g)
 {
+    vxc_gateway_announce_stop(g);
     g->closed = true;
 }
 

@@ -149,6 +149,8 @@ bool vxc_gateway_full(const struct vxc_gateway *gateway);
 /* Refuses all further requests as a node does that is not the primary, so that clients ask another
  * one. Earlier requests are still answered. */
 void vxc_gateway_close(struct vxc_gateway *gateway);
+/* Notifies the clients that the node is stopping, so that no grace period will run. */
+void vxc_gateway_announce_stop(struct vxc_gateway *gateway);
 
 /* The `source` of audit lines about the HTTP port of vxcd. */
 #define VXC_SOURCE_ADMIN_PORT "admin_port"

@@ -35,10 +35,11 @@ enum {
     VXC_FEATURE_SESSION = 256,    /* a session request follows, so the primary must be ready */
     VXC_FEATURE_RESUME = 512,     /* that request is a resume */
     VXC_FEATURE_SHARED_LOCKS = 1024, /* confirmed only from VXC_FORMAT_SHARED_LOCKS on */
-    VXC_FEATURES = VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS |
-                   VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS |
-                   VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING |
-                   VXC_FEATURE_PROBE,
+    VXC_FEATURE_CLOSING = 2048,      /* a deliberate close is announced */
+    VXC_FEATURES = VXC_FEATURE_CLOSING | VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME |
+                   VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION |
+                   VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
+                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -233,24 +234,25 @@ struct vxc_caller {
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
     bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
-    bool greeted;             /* its first frame has come */
-    bool has_announced;       /* a resume */
-    bool is_dated;            /* its serial is final */
-    bool lacks_cluster_id;    /* its last hello reply had none */
-    bool lacks_shared_locks;  /* its last hello reply withheld that feature */
-    bool operates;            /* a guest that says that it is an operator */
-    bool awaits_round;        /* a read waits for its round, or for a paused entry */
-    bool leaving;             /* cut once nothing is owed … */
-    bool is_admin;            /* by its certificate */
-    bool has_token;           /* the token of its hello decides who it is */
-    bool is_refused;          /* its certificate */
-    bool is_listed;           /* it is open, and has a user or a certificate */
-    bool is_outdated;         /* its identity has changed (revocation.c) */
-    bool follows_members;     /* it is sent the member list when that changes */
-    bool may_be_probe;        /* its anonymous hello was denied, but is not audited yet */
-    bool has_dumped;          /* and the audit log says so */
-    bool has_listed_users;    /* the same */
-    int leave_code;           /* … with this code … */
+    bool greeted;            /* its first frame has come */
+    bool has_announced;      /* a resume */
+    bool is_dated;           /* its serial is final */
+    bool lacks_cluster_id;   /* its last hello reply had none */
+    bool lacks_shared_locks; /* its last hello reply withheld that feature */
+    bool operates;           /* a guest that says that it is an operator */
+    bool awaits_round;       /* a read waits for its round, or for a paused entry */
+    bool leaving;            /* cut once nothing is owed … */
+    bool waives_grace;       /* its close starts no grace period, as its client has been promised */
+    bool is_admin;           /* by its certificate */
+    bool has_token;          /* the token of its hello decides who it is */
+    bool is_refused;         /* its certificate */
+    bool is_listed;          /* it is open, and has a user or a certificate */
+    bool is_outdated;        /* its identity has changed (revocation.c) */
+    bool follows_members;    /* it is sent the member list when that changes */
+    bool may_be_probe;       /* its anonymous hello was denied, but is not audited yet */
+    bool has_dumped;         /* and the audit log says so */
+    bool has_listed_users;   /* the same */
+    int leave_code;          /* … with this code … */
     const char *leave_reason; /* … and reason, which is static */
     bool is_detached;         /* it no longer gets the events of its session … */
     uint64_t detached_index;  /* … after this index */
@@ -264,6 +266,7 @@ struct vxc_gateway {
     struct vxc_lease *leases; /* hash by session */
     bool leading;             /* primary, and the leases were begun */
     uint64_t sockets;         /* connections of other processes */
+    bool is_stopping;         /* every connection is about to be closed */
     bool closed;              /* takes no more requests */
     uint64_t proposed;        /* requests in the log's hands */
     uint64_t next_serial;     /* of a connection */
@@ -726,6 +729,9 @@ int vxc_sync_route(struct vxc_gateway *gateway, const struct vxc_msg_state_sync 
 /* The caller's features or lease have changed. */
 void vxc_renewal_track(struct vxc_caller *caller);
 void vxc_renewal_untrack(struct vxc_caller *caller);
+/* Promises the client that the close of this connection starts no grace period. It must precede a
+ * redirect, after which the client no longer reads. Does nothing if no session can be affected. */
+void vxc_caller_announce_close(struct vxc_caller *caller);
 /* Samples the connections if that is due. Returns ms until it wants to be called again. */
 uint64_t vxc_renewals_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 /* Sends the prepared renewals if their round has been confirmed. */

@@ -169,7 +169,7 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     }
     note_stall(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
-    if (lease->callers == NULL && code == VXC_ECLOSED &&
+    if (lease->callers == NULL && code == VXC_ECLOSED && !caller->waives_grace &&
         (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0)) {
         lease->closed_ms = vxc_gateway_now_ms(g);
         g->leases_due_ms = 0;
@@ -234,6 +234,7 @@ void vxc_leases_leave(struct vxc_gateway *g)
         while (lease->callers != NULL) {
             struct vxc_caller *caller = lease->callers;
 
+            vxc_caller_announce_close(caller);
             vxc_lease_detach(caller);
             vxc_caller_leave(caller);
         }

@@ -1,4 +1,4 @@
-/* Contact and unrequested renewals (docs/reference/leases.md).
+/* Contact, unrequested renewals and announced closes (docs/reference/leases.md).
  *
  * Pings and pongs are ordered with the data of their connection, so they wait whenever it does.
  * This file samples all connections periodically, which costs nothing per request. It extends the
@@ -112,6 +112,43 @@ static bool sample(struct vxc_caller *c, uint64_t now_ms)
            (c->head != NULL && c->head->arrived_us / 1000 <= before.sampled_ms);
 }
 
+/* ---- announced closes ---- */
+
+/* If memory is short, the client only counts a grace period that does not run. */
+static void put_closing(struct vxc_buffer *out)
+{
+    const struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_CLOSING);
+
+    (void)vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
+}
+
+void vxc_caller_announce_close(struct vxc_caller *c)
+{
+    /* A stopping node may never read the resume that follows a hello. */
+    const bool may_have_session = c->lease != NULL || (c->is_dated && c->gateway->is_stopping);
+
+    if (!may_have_session || c->waives_grace || c->conn == NULL ||
+        (c->features & VXC_FEATURE_CLOSING) == 0) {
+        return;
+    }
+    struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
+
+    if (out != NULL && !VXC_PLANTED(close_not_announced)) {
+        c->waives_grace = true;
+        put_closing(out);
+        vxc_conn_touch(c->conn);
+    }
+}
+
+void vxc_gateway_announce_stop(struct vxc_gateway *g)
+{
+    g->is_stopping = true;
+    for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
+         c = LIST_NEXT(c, of_renewals)) {
+        vxc_caller_announce_close(c);
+    }
+}
+
 /* ---- renewals ---- */
 
 /* A client that waits for a hello or a resume must not be kept waiting: its lease is running. */
@@ -148,6 +185,9 @@ static void send_renewal(struct vxc_caller *c)
     struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
 
     m.event_renewal = c->contact.renewal;
+    if (out != NULL && c->waives_grace) {
+        put_closing(out); /* the renewal may have replaced it */
+    }
     if (VXC_PLANTED(renewal_waits_for_events)) {
         vxc_reply_message(c, 0, VXC_FRAME_EVENT, &m);
     } else if (out != NULL && vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out) == 0) {

@@ -180,6 +180,7 @@ bool vxc_user_change_must_wait(const struct vxc_gateway *g)
 
 static void outdate(struct vxc_caller *caller, const char *why)
 {
+    vxc_caller_announce_close(caller);
     if (caller->lease != NULL && !VXC_PLANTED(access_watch_survives)) {
         vxc_session_note_permitted(caller);
         vxc_lease_detach(caller);

@@ -84,6 +84,9 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         g->topology.owes_shared_locks = true;
     }
     vxc_reply_message(caller, request_id, flags, &m);
+    if (g->is_stopping) {
+        vxc_caller_announce_close(caller);
+    }
 }
 
 void vxc_session_repeat_hello(struct vxc_caller *caller)

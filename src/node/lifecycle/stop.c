@@ -30,6 +30,7 @@ static void begin(struct vxc_node *n)
     step_to(n, VXC_STOP_ANSWERS);
     n->stop.deadline_ms = n->stop.since_ms + STOP_MS;
     vxc_listener_stop(n->listener);
+    vxc_gateway_announce_stop(n->gateway);
     if (vxc_node_has_replica(n)) {
         vxc_replica_note_shutdown(n->replica);
     }

@@ -58,6 +58,7 @@ public final class Core {
     private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
     private Output.Receipt sessionRequest; // of the outstanding open or resume, or null
     private boolean keepable; // see mayKeep()
+    private boolean graceWaived; // the server has promised that this connection starts no grace period
     private int graceId; // of the latest request that changes the grace period; 0 = none
     private int membersId; // of the outstanding request for the member list; 0 = none
     private Output.Receipt membersRequest;
@@ -171,6 +172,7 @@ public final class Core {
     }
 
     private void begin(long nowMs, byte[] token) {
+        graceWaived = false;
         resumeId = 0;
         in.clear();
         fragments.clear();
@@ -230,7 +232,7 @@ public final class Core {
      * open when it gives it up, or call {@link #closed}. Valid until {@link #disconnected}.
      */
     public boolean mustPark() {
-        return session.hasGrace() && (isReady() || sessionRequest != null);
+        return session.hasGrace() && !graceWaived && (isReady() || sessionRequest != null);
     }
 
     /** Returns false once parked connections can be closed without affecting the session. */
@@ -602,6 +604,8 @@ public final class Core {
             takeMembers(m);
         } else if (event && m.kind == Kind.HELLO_REPLY) {
             takeRepeatedHello(m, nowMs);
+        } else if (m.kind == Kind.EVENT_CLOSING) {
+            graceWaived = true;
         } else if (m.kind == Kind.EVENT_RENEWAL) {
             if (isGreeted() && !search.isLeaving()) {
                 renewals.take(m, nowMs);

@@ -100,7 +100,7 @@ public final class Connection {
             finishConnect(nowMs);
         }
         if (isOpen() && (readable || link.hasInput() || parked.isCloseCritical())) {
-            read(nowMs);
+            read(Limits.READS_PER_TURN, parked.isCloseCritical(), nowMs);
         }
         if (core.takeDeniedRequest() && areCredentialsRenewed()) {
             core.credentialsRenewed(nowMs);
@@ -463,8 +463,9 @@ public final class Connection {
 
     // ---- bytes ----
 
-    private void read(long nowMs) {
-        for (int i = 0; i < Limits.READS_PER_TURN; i++) {
+    /** @param toEnd whether to continue after a short read, which a close may follow */
+    private void read(int readsMax, boolean toEnd, long nowMs) {
+        for (int i = 0; i < readsMax; i++) {
             ByteBuffer space;
             try {
                 space = core.space();
@@ -496,7 +497,7 @@ public final class Connection {
             if (core.isReady() && core.isAuthenticated() && !core.isSearching()) {
                 router.found();
             }
-            if (got < room && !parked.isCloseCritical()) {
+            if (got < room && !toEnd) {
                 return;
             }
         }
@@ -513,7 +514,12 @@ public final class Connection {
                 core.sent(sent, nowMs);
             }
             link.flush();
-        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+        } catch (IOException e) {
+            read(Integer.MAX_VALUE, true, nowMs); // the server may have announced this close
+            if (isOpen()) {
+                drop(VxcError.ECLOSED, reason(e), nowMs);
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
             drop(VxcError.ECLOSED, reason(e), nowMs);
         }
     }
