@@ -65,6 +65,8 @@ public final class Limits {
     public static final int PATH_CHECK_PAUSE_MS = 30_000;
     /** Checks for a closed socket per grace period. A close counts from the previous check, which costs this share. */
     public static final int CHECKS_PER_GRACE = 10;
+    /** Milliseconds that a lock holder waits for that check after a process pause; Vert.x warns after 2 s. */
+    public static final int CHECK_WAIT_MS = 1500;
 
     // ---- where to connect ----
 

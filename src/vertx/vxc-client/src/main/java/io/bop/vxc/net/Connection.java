@@ -651,8 +651,15 @@ public final class Connection {
         return localAddress;
     }
 
-    /** Returns whether the application may rely on the lock with this fencing token. Thread-safe. */
+    /**
+     * Returns whether the application may rely on the lock with this fencing token. Thread-safe. After a process pause
+     * it waits briefly, until the I/O thread has checked whether the connection was closed meanwhile.
+     */
     public boolean holds(long token, long nowMs) {
-        return (core.locksIgnoreClose() || !parked.isCheckOverdue(nowMs)) && core.holds(token, nowMs);
+        if (core.locksIgnoreClose() || !parked.isCheckOverdue(nowMs)) {
+            return core.holds(token, nowMs);
+        }
+        long beforeMs = Loop.nowMs();
+        return core.holds(token, nowMs) && parked.awaitCheck(nowMs) && holds(token, nowMs + Loop.nowMs() - beforeMs);
     }
 }

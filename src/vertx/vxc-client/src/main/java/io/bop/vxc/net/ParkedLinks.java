@@ -8,6 +8,8 @@ import java.nio.channels.SelectionKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.ObjIntConsumer;
 
 /**
@@ -22,6 +24,7 @@ final class ParkedLinks {
     private final Deque<Link> links = new ArrayDeque<>(); // oldest first
     private ByteBuffer discarded; // null while nothing is parked
     private long checkedMs; // the parked connections and the current one were open at this time
+    private Thread checker; // published by trustedUntilMs
     private volatile long trustedUntilMs = Long.MAX_VALUE;
 
     ParkedLinks(Core core) {
@@ -49,6 +52,7 @@ final class ParkedLinks {
             }
         }
         checkedMs = nowMs;
+        checker = Thread.currentThread();
         trustedUntilMs = isCloseCritical() ? nowMs + core.safeGraceMs() : Long.MAX_VALUE;
     }
 
@@ -101,6 +105,18 @@ final class ParkedLinks {
     /** Whether a grace period could have started and ended since the latest check. Thread-safe. */
     boolean isCheckOverdue(long nowMs) {
         return nowMs >= trustedUntilMs;
+    }
+
+    /**
+     * Waits for the overdue check, whose timer has already expired. Returns false if it does not come. Thread-safe. It
+     * polls, because this is rare and a signal would cost a lock in every turn.
+     */
+    boolean awaitCheck(long nowMs) {
+        long endMs = Loop.nowMs() + Limits.CHECK_WAIT_MS;
+        while (isCheckOverdue(nowMs) && Thread.currentThread() != checker && Loop.nowMs() < endMs) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+        return !isCheckOverdue(nowMs);
     }
 
     void forEachLink(ObjIntConsumer<Link> action) {
