@@ -785,6 +785,26 @@ static void raise_floor(struct session *session, uint64_t floor)
     session->reply_count = kept;
 }
 
+/* Only an acquire that still waits or holds its lock can be retried. */
+static struct vxc_result result_below_floor(struct model *m, const struct vxc_command *c)
+{
+    const struct lock *lock = m->upgraded && c->op == VXC_OP_LOCK_ACQUIRE
+                                  ? model_find_lock(m, c->namespace_id, c->name)
+                                  : NULL;
+    const uint64_t ticket = c->b != 0 ? c->b : c->sequence;
+
+    if (lock != NULL && lock->holder == c->session && lock->ticket == ticket) {
+        return (struct vxc_result){
+            .found = true, .replayed = true, .token = lock->token, .index = m->index};
+    }
+    for (unsigned i = 0; lock != NULL && i < lock->waiter_count; i++) {
+        if (lock->waiters[i].session == c->session && lock->waiters[i].ticket == ticket) {
+            return (struct vxc_result){.replayed = true, .number = i + 1, .index = m->index};
+        }
+    }
+    return (struct vxc_result){.code = VXC_ESEQUENCE};
+}
+
 /* 0 carry it out, 1 answered. */
 static int pass_gate(struct model *m, const struct vxc_command *c, struct model_result *out)
 {
@@ -800,8 +820,10 @@ static int pass_gate(struct model *m, const struct vxc_command *c, struct model_
         raise_floor(session, c->floor);
         reply = find_reply(session, c->sequence);
         if (c->sequence <= session->floor) {
-            out->result.code = VXC_ESEQUENCE;
-        } else if (reply != NULL) {
+            out->result = result_below_floor(m, c);
+            return 1;
+        }
+        if (reply != NULL) {
             out->result = reply->result;
             out->result.replayed = true;
             if (reply->result.value.data != NULL) {
@@ -819,6 +841,7 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
     int passed;
 
     out->result = (struct vxc_result){0};
+    m->upgraded = m->upgraded || c->op == VXC_OP_UPGRADE;
     passed = pass_gate(m, c, out);
     if (passed == 0 && c->fence.token != 0 &&
         c->fence.token != model_token(m, c->namespace_id, c->fence.lock)) {

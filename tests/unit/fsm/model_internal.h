@@ -66,6 +66,7 @@ struct registration {
 struct model {
     uint64_t index, stamp_ms, next_token;
     bool bootstrapped;
+    bool upgraded; /* to the latest state format */
     struct vxc_slice strings[STRINGS_MAX];
     unsigned string_count;
     struct item items[ITEMS_MAX];
