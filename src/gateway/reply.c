@@ -117,6 +117,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
 
     g->stats.errors_total++;
     if (code == VXC_ENOTPRIMARY) {
+        vxc_caller_announce_close(caller); /* first, because a redirected client stops reading */
         refuse_as_backup(caller, kind, &m, refusal, sizeof refusal);
         text = refusal;
     } else if (text == NULL) {
