@@ -140,6 +140,12 @@ final class Node implements AutoCloseable {
         }
     }
 
+    /** Whether any consumer of the address replies soon. */
+    boolean reaches(String address) {
+        DeliveryOptions soon = new DeliveryOptions().setSendTimeout(SOON_MS);
+        return of(vertx.eventBus().request(address, "who?", soon).map(true).otherwise(false));
+    }
+
     /** Who answers there. */
     String ask(String address) {
         return of(asking(address));

@@ -20,6 +20,7 @@ import java.util.Map;
 final class NodeMain {
     private final Node node;
     private final Map<String, FencedLock> locks = new HashMap<>();
+    private LockWorkload workload;
 
     private NodeMain(Node node) {
         this.node = node;
@@ -46,6 +47,17 @@ final class NodeMain {
         return singleton == null ? "none"
                 : (singleton.leadership.isHeld() ? "held " : singleton.running ? "ended " : "stopped ")
                         + singleton.leadership.fencingToken();
+    }
+
+    /** Releases the lock and tries once to acquire it. Returns its token, or 0. */
+    private long relock(String name) {
+        if (locks.containsKey(name)) {
+            locks.remove(name).release();
+        }
+        return Node.of(node.locking(name, 0).map(lock -> {
+            locks.put(name, lock);
+            return lock.fencingToken();
+        }).otherwise(0L));
     }
 
     private String answer(String[] words) {
@@ -81,6 +93,25 @@ final class NodeMain {
                 return "done";
             case "leadership":
                 return describe(GuardedSingleton.latest);
+            case "workload":
+                workload = new LockWorkload(node, Paths.get(words[1]));
+                workload.start();
+                return "done";
+            case "token-before-fault":
+                workload.tokenBeforeFault = Long.parseLong(words[1]);
+                return "done";
+            case "relock":
+                return String.valueOf(relock(words[1]));
+            case "worker":
+                Node.of(Worker.deploy(node, words[1]));
+                return "done";
+            case "workers":
+                return String.valueOf(Worker.RUNNING.stream().filter(each -> each.kind().equals(words[1])).count());
+            case "reaches":
+                return String.valueOf(node.reaches(words[1]));
+            case "close":
+                node.close();
+                return "done";
             default:
                 return "what is " + words[0] + "?";
         }

@@ -41,7 +41,7 @@ final class NodeProcess implements AutoCloseable {
         try {
             ProcessBuilder builder = new ProcessBuilder(
                     Paths.get(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+                    "-ea:io.bop...", "-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                     "-cp", System.getProperty("java.class.path"), NodeMain.class.getName(), config.encode(),
                     String.valueOf(quorum))
                     .redirectError(log.toFile());
