@@ -119,8 +119,13 @@ final class CloseSequence {
         node.nearCaches().close();
         node.readiness.close();
         node.dispatcher.cancelTimers();
-        CompletableFuture<Void> stopped = node.elections.stop(0);
-        CompletionStage<Void> closed = clean ? closeSessionAfter(stopped) : endSession(false);
+        CompletionStage<Void> closed;
+        if (clean) {
+            closed = closeSessionAfter(node.elections.stop(0));
+        } else {
+            closed = endSession(false); // first, so that no leadership is released
+            node.elections.stop(0);
+        }
         // Repeated calls release too, because a join that was in progress may have started the server since.
         Stages.then(closed.thenCompose(done -> node.server.release()), () -> {
             if (first || !clean) {

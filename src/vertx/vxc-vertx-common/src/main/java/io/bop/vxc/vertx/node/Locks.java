@@ -57,7 +57,8 @@ final class Locks {
                 if (!Stages.isSessionOver(failure)) {
                     Stages.complete(result, held, failure);
                 } else if (waitMs != VxcLock.FOREVER && elapsedMs() >= Math.max(waitMs, node.config().timeoutMs())) {
-                    result.complete(Optional.empty()); // any grant has ended with the session
+                    result.completeExceptionally(VxcException.failed(VxcError.ETIMEOUT, "cannot acquire lock " + name
+                            + ": this node has lost its session and has not rejoined in time; retry later"));
                 } else { // not the node's timer, because the result must complete after it has left
                     Threads.after(Backoff.jittered(Backoff.DELAY_MS_MIN), () -> node.dispatcher.execute(
                             () -> attempt(waitMs == VxcLock.FOREVER ? waitMs : Math.max(waitMs - elapsedMs(), 0))));
@@ -88,7 +89,7 @@ final class Locks {
                 node.session.loseLocksAhead();
             }
             usedSession = session;
-            return send(node.client().lock(name), restMs);
+            return send(node.client().lock(name).inSession(session), restMs);
         }
 
         private CompletionStage<Optional<HeldLock>> send(VxcLock lock, long restMs) {

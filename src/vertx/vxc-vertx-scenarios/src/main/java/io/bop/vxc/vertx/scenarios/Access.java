@@ -168,11 +168,10 @@ public abstract class Access extends Scenario {
         JsonObject second = config(server).put("namespace", "shop").put("token", token.toString());
         for (String resource : Arrays.asList("user-sessions", "user-connections")) {
             users.vxc("limit", "set", resource, "shop", "1");
-            failure(shop.locking("l", Wait.NEVER_MS), 0, "ELIMIT", resource);
+            of(shop.locking(resource, 0)); // it needs no further session or connection
             failure(Node.joining(second), 0, "ELIMIT", resource);
             users.vxc("limit", "remove", resource, "shop");
         }
-        of(shop.locking("l", 0));
         users.vxc("limit", "set", "namespace-bytes", "shop", "1");
         failure(shop.putting("m", "k", "v"), 0, "ELIMIT", "namespace-bytes");
         failure(shop.consuming("added"), 0, "ELIMIT");
