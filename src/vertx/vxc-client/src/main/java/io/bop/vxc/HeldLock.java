@@ -124,7 +124,7 @@ public final class HeldLock {
     private void giveUp(String reason) {
         over = true;
         if (onDoubt != VxcLock.OnDoubt.KEEP) {
-            lock.client.releaseInBackground(this);
+            lock.client.discard(this);
         }
         lost.complete(reason);
     }

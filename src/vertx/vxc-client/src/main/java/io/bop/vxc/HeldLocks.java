@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class HeldLocks {
     final VxcLock.OnDoubt defaultOnDoubt;
     private final ClientListener listener;
-    private final Map<Long, HeldLock> byToken = new ConcurrentHashMap<>(); // until the server has released them
+    private final Map<Long, HeldLock> byToken = new ConcurrentHashMap<>(); // including releases in flight
     private final Set<HeldLock> inUse = ConcurrentHashMap.newKeySet(); // those that the application has not released
     private volatile long session;
 

@@ -453,16 +453,10 @@ public final class VxcClient implements AutoCloseable {
         execute(nowMs -> core.giveUpLock(lock.token(), nowMs), () -> { });
     }
 
-    /** Releases a lock that the application does not use. */
-    void discard(HeldLock lock) {
-        locks.remove(lock);
-        releaseInBackground(lock);
-    }
-
-    /** Retries until the lock is released or its session has ended. */
-    void releaseInBackground(HeldLock held) {
-        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), () -> locks.remove(held), nowMs),
-                () -> { });
+    /** Releases the lock in the background, for as long as that takes. */
+    void discard(HeldLock held) {
+        locks.remove(held);
+        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), nowMs), () -> { });
     }
 
     Watches watches() {

@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -67,7 +68,9 @@ class HeldLockIT {
 
         assertTrue(Wait.of(other.lock("observed").acquire(Wait.HANG_MS)).isPresent());
         assertFalse(Wait.of(other.lock("plain").acquire(0)).isPresent());
+        assertTrue(holder.lockSession() != 0);
         assertFalse(plain.isHeld());
+        assertEquals(0, holder.lockSession());
         assertTrue(Wait.of(other.lock("plain").acquire(Wait.HANG_MS)).isPresent());
     }
 

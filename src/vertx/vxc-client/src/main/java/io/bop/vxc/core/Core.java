@@ -548,9 +548,9 @@ public final class Core {
     }
 
     /** The same for a lock that may have been kept after its loss. It has no effect in another session. */
-    public void discardLock(long sessionId, byte[] name, long token, Runnable released, long nowMs) {
+    public void discardLock(long sessionId, byte[] name, long token, long nowMs) {
         if (sessionId == session.id()) {
-            session.discardLock(name, token, released);
+            session.discardLock(name, token);
             submitCleanups(nowMs);
         }
     }

@@ -263,11 +263,9 @@ final class Session {
     }
 
     /** The same for a lock that may already have been reported as lost. */
-    void discardLock(byte[] lock, long token, Runnable released) {
+    void discardLock(byte[] lock, long token) {
         locks.take(token);
-        Cleanup release = new Cleanup(Kind.LOCK_RELEASE, lock, token);
-        release.released = released;
-        cleanups.add(release);
+        cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock, token));
     }
 
     /** Returns the next release or cancel to submit, or {@code null}. During a close they wait, in case it fails. */
@@ -298,8 +296,6 @@ final class Session {
 
     /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
     private static final class Cleanup extends Call {
-        Runnable released = () -> { };
-
         Cleanup(Kind kind, byte[] lock, long tokenOrSequence) {
             super(new Message(kind, lock, tokenOrSequence), FOREVER, false);
         }
@@ -311,7 +307,7 @@ final class Session {
 
         @Override
         protected void done(Message reply) {
-            released.run();
+            // The server has released the lock.
         }
 
         @Override
