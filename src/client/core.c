@@ -197,7 +197,9 @@ static uint64_t floor_now(const struct vxc_core *core)
 {
     const struct pending *p = TAILQ_FIRST(&core->waiters.list);
     const uint64_t oldest =
-        p != NULL && !core->has_shared_locks ? p->sequence : core->session.next_sequence;
+        p != NULL && (!core->has_shared_locks || VXC_PLANTED(waiter_holds_floor))
+            ? p->sequence
+            : core->session.next_sequence;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -266,7 +268,7 @@ void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms)
     struct pending *p = TAILQ_FIRST(&core->pending);
 
     while (p != NULL && p->sequence != 0 && p->state == PENDING_WAITING && p->retry_ms <= now_ms &&
-           write_frame(core, p, now_ms) == 0) {
+           !vxc_window_hold(core, now_ms) && write_frame(core, p, now_ms) == 0) {
         p = TAILQ_NEXT(p, link);
     }
 }

@@ -192,6 +192,8 @@ void vxc_core_set_close_grace(struct vxc_core *core, uint32_t grace_ms);
 void vxc_core_keep_session(struct vxc_core *core);
 /* Gives up the places in lock queues, because nobody waits for the answers any more. */
 void vxc_core_give_up_acquires(struct vxc_core *core);
+/* After that call: true while cancels wait for the send window. */
+bool vxc_core_is_canceling(const struct vxc_core *core);
 /* Does the server still have to confirm the last change of the grace? */
 bool vxc_core_is_telling_grace(const struct vxc_core *core);
 uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret);

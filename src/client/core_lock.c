@@ -61,6 +61,11 @@ void vxc_core_give_up_acquires(struct vxc_core *core)
     }
 }
 
+bool vxc_core_is_canceling(const struct vxc_core *core)
+{
+    return core->window.is_holding && core->waiters.count > 0;
+}
+
 /* ---- releases ---- */
 
 static bool has_name(const struct held_lock *lock, struct vxc_slice name)
@@ -162,9 +167,10 @@ static void mark_pending(struct pending_list *list, const struct pending *p,
     }
     TAILQ_FOREACH(acquire, list, link)
     {
-        const bool may_precede = acquire->sequence < p->sequence || p->busy_count > 0;
-
-        if (acquire->lock != NULL && may_precede && releases(m, acquire->lock)) {
+        if (acquire->order > p->order && p->busy_count == 0) {
+            return; /* the rest were applied after it */
+        }
+        if (acquire->lock != NULL && releases(m, acquire->lock)) {
             acquire->lock->releasing = true;
         }
     }

@@ -81,8 +81,8 @@ struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequ
             return p;
         }
     }
-    TAILQ_FOREACH(p, &core->pending, link)
-    {
+    for (p = TAILQ_FIRST(&core->pending); p != NULL && p->sequence <= sequence;
+         p = TAILQ_NEXT(p, link)) {
         if (p->kind == VXC_KIND_LOCK_ACQUIRE && p->sequence == sequence) {
             return p;
         }

@@ -4,6 +4,9 @@
  * longer than the timeout. So once responses are slow, the bytes in flight are limited to what
  * completes in a part of the timeout. Later requests are held in order, and a held write that can
  * no longer complete in time fails without being sent.
+ *
+ * The number of requests is limited too. The cancels of many queued acquires would otherwise
+ * overflow the server's response cache, and their unordered retries would complete one at a time.
  */
 #include "client/core_internal.h"
 
@@ -66,7 +69,8 @@ void vxc_window_measure(struct vxc_core *core, const struct pending *p, uint64_t
 bool vxc_window_hold(struct vxc_core *core, uint64_t now_ms)
 {
     struct core_window *w = &core->window;
-    const bool is_full = w->bytes_max != 0 && w->bytes >= w->bytes_max;
+    const bool is_full = (w->bytes_max != 0 && w->bytes >= w->bytes_max) ||
+                         core->sent_count >= VXC_CLIENT_PENDING_MAX;
 
     if (is_full && !w->is_holding) {
         w->is_holding = true;

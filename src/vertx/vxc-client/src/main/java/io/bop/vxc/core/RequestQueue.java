@@ -118,7 +118,7 @@ final class RequestQueue {
 
     /** Sends the sequenced writes at the head of the queue, behind a resume that is still unanswered. */
     void sendPipelined(long nowMs) {
-        for (Pending p = pending.first(), next; p != null && p.sequence != 0; p = next) {
+        for (Pending p = pending.first(), next; p != null && p.sequence != 0 && !window.hold(nowMs); p = next) {
             next = p.next;
             write(p, nowMs);
         }

@@ -10,23 +10,29 @@ import io.bop.vxc.wire.Kind;
  *
  * <p>Once responses are slow, the bytes in flight are limited to what completes in a part of the timeout. Later
  * requests are held in order, and a held write that can no longer complete in time fails without being sent.
+ *
+ * <p>The number of requests is limited too. The cancels of many queued acquires would otherwise overflow the server's
+ * response cache, and their unordered retries would complete one at a time.
  */
 final class SendWindow {
     private static final long NONE = Long.MAX_VALUE;
 
     private long bytes; // of the requests that are SENT
+    private int count; // of the same requests
     private long bytesMax = NONE;
     private long latencyMs; // of the latest write
     private long latencyMsMin = NONE;
     private long heldMs = NONE; // since when requests have been held
 
     void add(Pending p, long nowMs) {
+        count++;
         bytes += sizeOf(p);
         p.windowBytes = bytes;
         p.writtenMs = nowMs;
     }
 
     void remove(Pending p) {
+        count--;
         bytes -= sizeOf(p);
         if (bytes == 0 && !isHolding()) {
             bytesMax = NONE;
@@ -49,10 +55,11 @@ final class SendWindow {
 
     /** Returns whether the window is full. It then holds all requests until {@link #release}. */
     boolean hold(long nowMs) {
-        if (bytes >= bytesMax) {
+        boolean full = bytes >= bytesMax || count >= Limits.PENDING_MAX;
+        if (full) {
             heldMs = Math.min(heldMs, nowMs);
         }
-        return bytes >= bytesMax;
+        return full;
     }
 
     void release() {
