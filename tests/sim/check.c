@@ -163,6 +163,10 @@ static void check_write(struct world *world, const struct op *op, const struct v
                       ") took effect at %" PRIu64 ", but no applied entry has it",
                       op->client->number, op->kind, op->session, reply->sequence, reply->index);
     }
+    if (acquire && reply->code == 0 && !reply->found && outcome->found &&
+        history_lock_token(history_of(op->client), op->session, op->name) != outcome->token) {
+        return; /* below the floor, a grant that has been released since leaves no trace */
+    }
     if (reply->code != outcome->code || (reply->code == 0 && !same_found(op, outcome, reply)) ||
         (!acquire && reply->code == 0 && reply->index != outcome->index) ||
         (acquire && reply->token != outcome->token) ||

@@ -23,8 +23,9 @@ struct client {
 
     /* Set only by the leases workload. */
     uint32_t timeout_ms, grace_ms;
-    int drift_per_mille; /* of its clock */
-    struct node *host;   /* whose machine it runs on; NULL = its own */
+    uint32_t withdraw_ms; /* if set, its locks also outlast the grace period */
+    int drift_per_mille;  /* of its clock */
+    struct node *host;    /* whose machine it runs on; NULL = its own */
     struct outage outage;
     uint64_t delayed_until_ns; /* the network holds some of its segments until then */
 

@@ -284,6 +284,14 @@ bool history_has_session(struct history *h, uint64_t session)
     return vxc_fsm_session(h->fsm, session, &view) == 0;
 }
 
+bool history_is_spared(struct history *h, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(h->fsm, session, &view) == 0 && view.locks_held > 0 &&
+           view.registrations == 0;
+}
+
 uint64_t history_lock_token(struct history *h, uint64_t session, const char *name)
 {
     struct vxc_command query = {
@@ -349,6 +357,12 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
         return;
     }
     ask_model(h, c, result);
+    h->world->counts.withdrawals +=
+        c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_WITHDRAW;
+    h->world->counts.spared_holders +=
+        c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_SPARE_HOLDER && !result->found;
+    h->world->counts.recalled_acquires +=
+        c->op == VXC_OP_LOCK_ACQUIRE && result->replayed && result->index == h->applied;
     if (c->op == VXC_OP_SESSION_OPEN && result->code == 0) {
         (void)events_of(h, result->token);
     }

@@ -61,6 +61,8 @@ const struct version *history_versions(struct history *history, char what, const
 const struct event_seen *history_events(const struct history *history, uint64_t session,
                                         size_t *count);
 bool history_has_session(struct history *history, uint64_t session);
+/* The session holds a lock and has no registrations. */
+bool history_is_spared(struct history *history, uint64_t session);
 /* The token with which the session holds this lock; 0 if it does not. */
 uint64_t history_lock_token(struct history *history, uint64_t session, const char *name);
 uint64_t history_digest(struct history *history);

@@ -233,6 +233,9 @@ struct sim_counts {
     X(offline_resumes, "offline_resumes")                                                          \
     X(slow_clients, "slow_clients")                                                                \
     X(client_kills, "client_kills")                                                                \
+    X(withdrawals, "withdrawals")                                                                  \
+    X(spared_holders, "spared_holders")                                                            \
+    X(recalled_acquires, "recalled_acquires")                                                      \
     X(parked, "parked")                                                                            \
     X(parked_closes, "parked_closes")                                                              \
     X(paused_closes, "paused_closes")                                                              \

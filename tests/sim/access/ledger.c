@@ -161,6 +161,11 @@ static void note_holdings(struct access_state *access, uint64_t index, const str
         (void)hold(access, index, HOLDING_REGISTRATION, c, 0);
         release(access, index, HOLDING_REGISTRATION, 0, 0);
         break;
+    case VXC_OP_SESSION_EXPIRE:
+        if (c->flags != 0) { /* a withdrawal */
+            release(access, index, HOLDING_REGISTRATION, (uint64_t)c->a, 0);
+        }
+        break;
     case VXC_OP_NODE_JOIN:
         release(access, index, HOLDING_NODE, 0, node);
         (void)hold(access, index, HOLDING_NODE, c, node);

@@ -34,12 +34,13 @@ static uint64_t draw_rate(struct world *world)
 void leases_create(struct world *world)
 {
     static const struct {
-        uint32_t timeout_ms, grace_ms;
+        uint32_t timeout_ms, grace_ms, withdraw_ms;
     } settings[] = {
-        {VXC_SESSION_TIMEOUT_MS_DEFAULT, VXC_CLIENT_CLOSE_GRACE_MS},
-        {10000, 500}, /* Vert.x */
-        {10000, 0},
-        {60000, VXC_CLIENT_CLOSE_GRACE_MS}, /* outlasts TCP keepalive */
+        {VXC_SESSION_TIMEOUT_MS_DEFAULT, VXC_CLIENT_CLOSE_GRACE_MS, 0},
+        {10000, 500, 500},  /* Vert.x */
+        {10000, 3000, 500}, /* with HA */
+        {10000, 0, 0},
+        {60000, VXC_CLIENT_CLOSE_GRACE_MS, 0}, /* outlasts TCP keepalive */
     };
 
     world->leases = sim_must(calloc(1, sizeof *world->leases));
@@ -54,6 +55,7 @@ void leases_create(struct world *world)
 
         client->timeout_ms = settings[which].timeout_ms;
         client->grace_ms = settings[which].grace_ms;
+        client->withdraw_ms = settings[which].withdraw_ms;
         client->drift_per_mille = (int)draw_rate(world) - 1000;
         if (sim_chance(&world->clients, 500)) {
             client->host = &world->nodes[sim_between(&world->clients, 1, world->options.nodes)];
@@ -195,13 +197,17 @@ static void run_client_kill(struct world *world)
 {
     struct client *client = &world->clients_of[sim_draw(&world->faults, world->client_count)];
     const uint64_t session = vxc_core_session(client->core, NULL);
-    const uint32_t limit_ms =
+    uint32_t limit_ms =
         (client->grace_ms != 0 ? client->grace_ms : client->timeout_ms) + KILL_MARGIN_MS;
 
     world->counts.client_kills++;
     sim_trace(world, SIM_TRACE_KILL, client->number, session, 0, 0);
     client_restart(client);
     sim_run_for(world, limit_ms);
+    if (client->withdraw_ms != 0 && history_is_spared(witness_current(world->witness), session)) {
+        sim_run_for(world, client->timeout_ms - client->grace_ms);
+        limit_ms = client->timeout_ms + KILL_MARGIN_MS;
+    }
     if (is_live(world, session)) {
         sim_violation(world,
                       "late expiry: session %" PRIu64 " exists %" PRIu32

@@ -685,7 +685,13 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
         break;
     case VXC_OP_SESSION_EXPIRE:
         session = model_find_session(m, (uint64_t)c->a);
-        if (session != NULL && (c->b == 0 || session->heard_index <= c->b)) {
+        if (session == NULL || (c->b != 0 && session->heard_index > c->b)) {
+            break;
+        }
+        if (c->flags == VXC_COMMAND_WITHDRAW ||
+            (c->flags == VXC_COMMAND_SPARE_HOLDER && first_held(m, session->id) != NULL)) {
+            model_drop_registrations_of(m, session->id);
+        } else {
             out->result.found = true;
             end_session(m, session);
         }
@@ -785,8 +791,10 @@ static void raise_floor(struct session *session, uint64_t floor)
     session->reply_count = kept;
 }
 
-/* Only an acquire that still waits or holds its lock can be retried. */
-static struct vxc_result result_below_floor(struct model *m, const struct vxc_command *c)
+/* Only an acquire that still waits or holds its lock can be retried. Its `position` in the
+ * queue may be any upper bound. */
+static struct vxc_result result_below_floor(struct model *m, const struct vxc_command *c,
+                                            int64_t position)
 {
     const struct lock *lock = m->upgraded && c->op == VXC_OP_LOCK_ACQUIRE
                                   ? model_find_lock(m, c->namespace_id, c->name)
@@ -799,14 +807,16 @@ static struct vxc_result result_below_floor(struct model *m, const struct vxc_co
     }
     for (unsigned i = 0; lock != NULL && i < lock->waiter_count; i++) {
         if (lock->waiters[i].session == c->session && lock->waiters[i].ticket == ticket) {
-            return (struct vxc_result){.replayed = true, .number = i + 1, .index = m->index};
+            return (struct vxc_result){
+                .replayed = true, .number = position > i ? position : i + 1, .index = m->index};
         }
     }
     return (struct vxc_result){.code = VXC_ESEQUENCE};
 }
 
 /* 0 carry it out, 1 answered. */
-static int pass_gate(struct model *m, const struct vxc_command *c, struct model_result *out)
+static int pass_gate(struct model *m, const struct vxc_command *c, const struct vxc_result *real,
+                     struct model_result *out)
 {
     struct session *session = model_find_session(m, c->session);
     struct reply *reply;
@@ -820,7 +830,7 @@ static int pass_gate(struct model *m, const struct vxc_command *c, struct model_
         raise_floor(session, c->floor);
         reply = find_reply(session, c->sequence);
         if (c->sequence <= session->floor) {
-            out->result = result_below_floor(m, c);
+            out->result = result_below_floor(m, c, real->number);
             return 1;
         }
         if (reply != NULL) {
@@ -842,7 +852,7 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
 
     out->result = (struct vxc_result){0};
     m->upgraded = m->upgraded || c->op == VXC_OP_UPGRADE;
-    passed = pass_gate(m, c, out);
+    passed = pass_gate(m, c, real, out);
     if (passed == 0 && c->fence.token != 0 &&
         c->fence.token != model_token(m, c->namespace_id, c->fence.lock)) {
         out->result.code = VXC_ENOTHELD;
