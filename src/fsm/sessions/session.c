@@ -27,6 +27,7 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "base/memory.h"
+#include "base/planted.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
 
@@ -214,7 +215,7 @@ static bool is_passed_acquire(const struct vxc_fsm *fsm, const struct vxc_sessio
                               const struct vxc_command *command)
 {
     return command->op == VXC_OP_LOCK_ACQUIRE && command->sequence <= session->replies.floor &&
-           fsm->format >= VXC_FORMAT_SHARED_LOCKS;
+           fsm->format >= VXC_FORMAT_SHARED_LOCKS && !VXC_PLANTED(passed_acquire_forgotten);
 }
 
 bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
@@ -449,7 +450,7 @@ static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 static bool is_spared(const struct vxc_fsm *fsm, const struct vxc_session *session, uint64_t flags)
 {
-    return fsm->format >= VXC_FORMAT_SHARED_LOCKS &&
+    return fsm->format >= VXC_FORMAT_SHARED_LOCKS && !VXC_PLANTED(grace_spares_nothing) &&
            ((flags & VXC_COMMAND_WITHDRAW) != 0 ||
             ((flags & VXC_COMMAND_SPARE_HOLDER) != 0 && session->owned[VXC_OWNED_LOCK] > 0));
 }

@@ -352,6 +352,50 @@ static void a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen(void *
     vxc_client_free(paused);
 }
 
+static void a_planned_restart_causes_no_doubt(void **state)
+{
+    int notice = 0;
+    struct vxc_client *client = holder_with_grace("restart", 1, &notice);
+
+    (void)state;
+    assert_true(vxc_client_dispatch(client) >= 0); /* from here on nobody else drives */
+    assert_int_equal(kill(server.pid, SIGTERM), 0);
+    assert_int_equal(waitpid(server.pid, NULL, 0), server.pid);
+    (void)vxc_lock_is_held(client, "restart"); /* it sees the close before the announcement */
+    daemon_start(&server);
+    for (notice = 0; notice != VXC_NOTICE_CONNECTED;) {
+        assert_true(vxc_client_wait(client, 10) >= 0);
+        assert_true(vxc_lock_is_held(client, "restart"));
+    }
+    assert_int_equal(vxc_client_session_close(client), 0);
+    vxc_client_free(client);
+}
+
+static void queued_acquires_block_no_other_call(void **state)
+{
+    enum { WAITERS = 20000, BATCH = 2000 };
+    struct vxc_client *client = client_with_session();
+    struct vxc_request r = vxc_request(VXC_CALL_LOCK_ACQUIRE);
+    int canceled = 0;
+
+    (void)state;
+    assert_true(acquire(client, "many", 0));
+    r.name = vxc_text("many");
+    r.number = -1;
+    for (int i = 1; i <= WAITERS; i++) {
+        assert_int_equal(vxc_client_submit(client, &r, &canceled, on_canceled), 0);
+        if (i % BATCH == 0) {
+            assert_int_equal(waiting(client, "many"), i);
+        }
+    }
+    daemon_kill(&server);
+    daemon_start(&server);
+    assert_true(acquire(client, "another", 0));
+    assert_int_equal(waiting(client, "many"), WAITERS);
+    vxc_client_free(client);
+    assert_int_equal(canceled, WAITERS);
+}
+
 /* A reset counts from the last check, so the interval is lost from the grace period. */
 static void a_holder_checks_its_connection_twenty_times_per_grace_period(void **state)
 {
@@ -377,6 +421,8 @@ int main(void)
         cmocka_unit_test(a_session_that_was_left_on_purpose_keeps_its_lease),
         cmocka_unit_test(a_session_is_doubtful_once_its_grace_is_over),
         cmocka_unit_test(a_closing_that_is_seen_late_counts_from_its_time),
+        cmocka_unit_test(a_planned_restart_causes_no_doubt),
+        cmocka_unit_test(queued_acquires_block_no_other_call),
     };
     return cmocka_run_group_tests(tests, make_server, unmake_server);
 }

@@ -277,6 +277,11 @@ static bool holds(struct run *r, const char *what, const char *subject, const ch
     if (is(what, "connection")) {
         return is(subject, vxc_core_state(p->core) == VXC_CORE_DOWN ? "down" : "up");
     }
+    if (is(what, "floor")) {
+        const size_t i = find_request(r, subject);
+
+        return i < r->request_count && r->requests[i].floor == number(value);
+    }
     if (is(what, "parked")) {
         return r->parked == number(subject);
     }
@@ -322,6 +327,11 @@ static bool step(struct run *r, const char *const *w)
         send_event(r, &(struct vxc_message){.kind = VXC_KIND_EVENT_SESSION,
                                             .event_session = {.type = VXC_NOTICE_SESSION_EXPIRED,
                                                               .session = SESSION}});
+    } else if (is(w[0], "migrate")) {
+        send_event(r, &(struct vxc_message){.kind = VXC_KIND_HELLO_REPLY,
+                                            .hello_reply = {.features = 1024, .primary = true}});
+    } else if (is(w[0], "closing")) {
+        send_event(r, &(struct vxc_message){.kind = VXC_KIND_EVENT_CLOSING});
     } else if (is(w[0], "close")) {
         settle(r, VXC_ECLOSED);
     } else if (is(w[0], "close-parked") && r->parked > 0) {

@@ -73,6 +73,69 @@ static void waiters_are_granted_in_fifo_order(void **state)
     assert_int_equal(h->event_count, 3);
 }
 
+static const struct vxc_result *acquire_at(struct harness *h, uint64_t session, uint64_t sequence,
+                                           int64_t wait_ms)
+{
+    return run_as(h, session,
+                  (struct vxc_command){.op = VXC_OP_LOCK_ACQUIRE,
+                                       .name = text("l"),
+                                       .sequence = sequence,
+                                       .floor = sequence - 1,
+                                       .a = wait_ms});
+}
+
+static void a_retry_below_the_floor_is_answered_from_the_rows(void **state)
+{
+    enum { RELEASED = 1, GRANTED, QUEUED, TIMED_OUT, CANCELED, LAST };
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+
+    for (uint64_t sequence = RELEASED; sequence < LAST; sequence++) {
+        assert_int_equal(acquire_at(h, session, sequence, sequence == TIMED_OUT ? 10 : -1)->code,
+                         0);
+    }
+    assert_false(acquire_at(h, session, LAST, 0)->found);
+    assert_true(release(h, session, "l", 0)->found);
+    assert_true(cancel(h, session, "l", CANCELED)->found);
+    fixture_pass_time(&h->f, 10);
+    harness_restart(h);
+    const uint64_t token = held(h, session, "l")->token;
+
+    assert_int_equal(acquire_at(h, session, GRANTED, -1)->token, token);
+    assert_int_equal(acquire_at(h, session, QUEUED, -1)->number, 1);
+    assert_int_equal(acquire_at(h, session, TIMED_OUT, 10)->code, VXC_ESEQUENCE);
+    assert_int_equal(acquire_at(h, session, CANCELED, -1)->code, VXC_ESEQUENCE);
+    assert_true(cancel(h, session, "l", GRANTED)->found);
+    assert_true(cancel(h, session, "l", QUEUED)->found);
+    for (uint64_t sequence = RELEASED; sequence < LAST; sequence++) { /* delayed duplicates */
+        assert_int_equal(acquire_at(h, session, sequence, -1)->code, VXC_ESEQUENCE);
+    }
+    assert_false(info(h, "l")->found);
+}
+
+static void a_spared_holder_keeps_its_node_and_remembers_the_withdrawal(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+    const struct vxc_command expire = {
+        .op = VXC_OP_SESSION_EXPIRE, .flags = VXC_COMMAND_SPARE_HOLDER, .a = (int64_t)session};
+    struct vxc_session_view view;
+
+    assert_int_equal(join(h, session, "n", "")->code, 0);
+    assert_int_equal(add_registration(h, session, "a", "n", 1, "")->code, 0);
+    assert_true(acquire(h, session, "l", 1, 0)->found);
+    const uint64_t index = harness_run(h, expire)->index;
+
+    assert_false(harness_run(h, expire)->found);
+    harness_restart(h);
+    assert_int_equal(vxc_fsm_session(h->f.fsm, session, &view), 0);
+    assert_int_equal(view.withdrawn_index, index);
+    assert_int_equal(view.registrations, 0);
+    assert_slice_is(view.node_id, "n");
+    assert_true(release(h, session, "l", 0)->found);
+    assert_true(harness_run(h, expire)->found);
+}
+
 static void without_wait_a_held_lock_is_refused(void **state)
 {
     struct harness *h = *state;
@@ -813,6 +876,8 @@ int main(void)
         test(names_up_to_64_kib_of_any_bytes),
         test(watchers_hear_of_lock_and_unlock),
         test(a_session_holds_a_bounded_number_of_locks),
+        test(a_retry_below_the_floor_is_answered_from_the_rows),
+        test(a_spared_holder_keeps_its_node_and_remembers_the_withdrawal),
         test(a_queue_is_long_but_bounded),
         cmocka_unit_test(locks_agree_with_a_naive_model),
     };

@@ -6,7 +6,8 @@
 
 #include <cmocka.h>
 
-enum { TIMEOUT_MS = 10000, GRACE_MS = 500, PARKING = 8 };
+enum { TIMEOUT_MS = 10000, GRACE_MS = 500, WITHDRAW_MS = 200 };
+enum { PARKING = 8, RENEWALS = 64, SHARED_LOCKS = 1024, CLOSING = 2048 }; /* features */
 
 static void pass(struct world *w, uint64_t ms)
 {
@@ -34,6 +35,10 @@ static uint64_t open_session(struct world *w, struct client *c, uint64_t feature
     greet(w, c, features);
     m.session_open.timeout_ms = TIMEOUT_MS;
     m.session_open.close_grace_ms = GRACE_MS;
+    if ((features & SHARED_LOCKS) != 0) {
+        m.session_open.withdraw_ms = WITHDRAW_MS;
+        m.session_open.locks_outlast_grace = true;
+    }
     id = client_send(c, &m);
     world_commit(w);
     client_expect(c, id, VXC_KIND_SESSION_REPLY, &m);
@@ -225,6 +230,175 @@ static void a_resume_from_an_earlier_term_is_refused(void **state)
     client_close(&c);
 }
 
+/* ---- locks that outlast the grace period ---- */
+
+/* Opens a session with a registration and a lock. */
+static uint64_t open_holder(struct world *w, struct client *c)
+{
+    const uint64_t session = open_session(w, c, PARKING | SHARED_LOCKS);
+    struct vxc_message add = message_of(VXC_KIND_REGISTRATION_ADD);
+    struct vxc_message acquire = message_of(VXC_KIND_LOCK_ACQUIRE);
+
+    add.registration_add.address = add.registration_add.node_id = vxc_slice_of_string("a");
+    acquire.lock_acquire.lock = vxc_slice_of_string("l");
+    (void)client_send(c, &add);
+    const uint32_t id = client_send_sequenced(c, 1, &acquire);
+
+    world_commit(w);
+    assert_true(client_next(c, &add));
+    client_expect(c, id, VXC_KIND_LOCK_REPLY, &acquire);
+    return session;
+}
+
+static uint64_t registrations_of(struct world *w, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    world_commit(w);
+    assert_int_equal(vxc_fsm_session(w->state.fsm, session, &view), 0);
+    return view.registrations;
+}
+
+static uint64_t expiries(const struct world *w)
+{
+    struct vxc_gateway_stats stats;
+
+    vxc_gateway_stats(w->gateway, &stats);
+    return stats.sessions_silent_total;
+}
+
+static void a_holder_loses_only_its_registrations_until_its_timeout(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    const uint64_t session = open_holder(w, &c);
+
+    client_close(&c);
+    pass(w, WITHDRAW_MS);
+    assert_int_equal(registrations_of(w, session), 1);
+    pass(w, 100);
+    assert_int_equal(registrations_of(w, session), 0);
+    pass(w, GRACE_MS - WITHDRAW_MS);
+    assert_true(is_alive(w, session));
+    pass(w, TIMEOUT_MS - GRACE_MS - 100);
+    assert_int_equal(w->replica.proposal_count, 0);
+    assert_int_equal(expiries(w), 0);
+    pass(w, 100);
+    assert_false(is_alive(w, session));
+}
+
+static void a_lock_that_is_released_in_flight_spares_nothing(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message release = message_of(VXC_KIND_LOCK_RELEASE);
+    struct client c;
+    const uint64_t session = open_holder(w, &c);
+
+    release.lock_release.lock = vxc_slice_of_string("l");
+    (void)client_send(&c, &release);
+    client_close(&c);
+    pass(w, WITHDRAW_MS + 100);
+    drop_last_proposal(w);
+    pass(w, 1100);
+    assert_false(is_alive(w, session));
+    assert_int_equal(expiries(w), 1);
+}
+
+static void a_resume_follows_a_withdrawal_in_flight(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m;
+    struct client c;
+    const uint64_t session = open_holder(w, &c);
+
+    client_close(&c);
+    pass(w, WITHDRAW_MS + 100);
+    greet(w, &c, PARKING);
+    const uint32_t id = send_resume(&c, session);
+
+    pass(w, GRACE_MS);
+    client_expect_nothing(&c);
+    world_commit(w);
+    client_expect(&c, id, VXC_KIND_SESSION_REPLY, &m);
+    assert_int_not_equal(m.session_reply.withdrawn_index, 0);
+    pass(w, GRACE_MS);
+    assert_int_equal(w->replica.proposal_count, 0);
+    client_close(&c);
+}
+
+static void a_migration_is_announced_and_applies_to_open_sessions(void **state)
+{
+    enum { MEMBERS = 4, UPGRADE_RETRY_MS = 5000 };
+    struct world *w = world_before_migration(state);
+    struct client holder, idle;
+    struct vxc_message m;
+    uint64_t session = open_holder(w, &holder);
+
+    client_close(&holder);
+    pass(w, GRACE_MS + 100);
+    assert_false(is_alive(w, session));
+    session = open_holder(w, &holder);
+    greet(w, &idle, MEMBERS | SHARED_LOCKS);
+    client_expect(&idle, send_empty(&idle, VXC_KIND_MEMBER_LIST), VXC_KIND_PAGE_REPLY, &m);
+    pass(w, UPGRADE_RETRY_MS);
+    client_expect_nothing(&idle);
+    world_commit(w);
+    client_close(&holder);
+    for (int i = 0; i < 2; i++) { /* the withdrawal, and the end of the grace period */
+        pass(w, GRACE_MS);
+        assert_int_equal(registrations_of(w, session), 0);
+    }
+    client_expect(&idle, 0, VXC_KIND_HELLO_REPLY, &m);
+    assert_int_equal(m.hello_reply.features, MEMBERS | SHARED_LOCKS);
+    client_close(&idle);
+}
+
+/* ---- deliberate closes ---- */
+
+static void a_stopping_node_starts_no_grace_period(void **state)
+{
+    struct world *w = *state;
+    struct client c, resuming, released;
+    struct vxc_message m;
+    const uint64_t session = open_session(w, &c, CLOSING);
+
+    (void)open_session(w, &released, 0);
+    (void)fixture_run(&w->state,
+                      &(struct vxc_command){.op = VXC_OP_BOOTSTRAP,
+                                            .value = vxc_slice_of_string("0123456789abcdef")});
+    greet(w, &resuming, RENEWALS | CLOSING);
+    vxc_gateway_announce_stop(w->gateway);
+    world_settle(w);
+    client_expect(&c, 0, VXC_KIND_EVENT_CLOSING, &m);
+    client_expect(&resuming, 0, VXC_KIND_EVENT_CLOSING, &m);
+    client_expect_nothing(&released);
+    client_close(&c);
+    pass(w, GRACE_MS + 100);
+    assert_true(is_alive(w, session));
+    (void)send_resume(&resuming, session);
+    client_close(&resuming);
+    pass(w, GRACE_MS + 100);
+    assert_true(is_alive(w, session));
+    client_close(&released);
+}
+
+static void a_step_down_is_announced_before_its_redirects(void **state)
+{
+    struct world *w = *state;
+    struct client busy, idle;
+    struct vxc_message m;
+
+    (void)open_session(w, &busy, CLOSING);
+    (void)open_session(w, &idle, CLOSING);
+    w->replica.round = 1;
+    (void)send_empty(&busy, VXC_KIND_PING);
+    world_follow(w, 2);
+    client_expect(&busy, 0, VXC_KIND_EVENT_CLOSING, &m);
+    client_expect(&idle, 0, VXC_KIND_EVENT_CLOSING, &m);
+    client_close(&busy);
+    client_close(&idle);
+}
+
 /* ---- retries ---- */
 
 static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
@@ -296,6 +470,12 @@ int main(void)
         TEST(a_stall_extends_the_grace_period_of_clients_that_do_not_park),
         TEST(a_delayed_resume_does_not_displace_a_newer_connection),
         TEST(a_resume_from_an_earlier_term_is_refused),
+        TEST(a_holder_loses_only_its_registrations_until_its_timeout),
+        TEST(a_lock_that_is_released_in_flight_spares_nothing),
+        TEST(a_resume_follows_a_withdrawal_in_flight),
+        TEST(a_migration_is_announced_and_applies_to_open_sessions),
+        TEST(a_stopping_node_starts_no_grace_period),
+        TEST(a_step_down_is_announced_before_its_redirects),
         TEST(a_retry_is_not_refused_while_the_original_can_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -315,7 +315,7 @@ class CoreTest {
     @Test
     void deltaEventsAreNegotiatedAndDeliveredOnce() {
         peer.connect();
-        assertEquals(206, peer.asked.element().message.number("features"));
+        assertEquals(3278, peer.asked.element().message.number("features"));
         peer.answerHello(true, "");
         assertFalse(peer.core.server().supportsDeltaEvents());
         peer.disconnect();
@@ -324,7 +324,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
-        assertEquals(463, hello.message.number("features"));
+        assertEquals(3535, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE, 1L);
         peer.answerSession();

@@ -12,6 +12,8 @@ import io.bop.vxc.wire.Kind;
 import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the core says of a lease that may be over, and of what hangs on it. The lease is 9 s. */
 class LeaseTest {
@@ -140,6 +142,55 @@ class LeaseTest {
         peer.answerSession();
         peer.send();
         assertTrue(peer.asked.isEmpty(), "the server knows how long to wait");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0, false, false", "true, 0, true, false", "true, 3000, false, true", "true, 3000, true, false",
+        "false, 0, false, false", "false, 0, true, true", "false, 3000, false, true"})
+    void locksOutlastTheGracePeriodOnceTheServerCanDoThat(boolean migrated, long graceMs, boolean locked,
+            boolean doubts) {
+        peer.core.setLocksOutlastGrace(true);
+        peer.core.doubtAhead(1000, graceMs);
+        begin(500);
+        if (locked) {
+            lock();
+        }
+        if (migrated) {
+            peer.migrate();
+            assertEquals(Collections.singletonList("changed true"), peer.told);
+        }
+        peer.disconnect();
+        silence(4000);
+        assertEquals(doubts, peer.told.contains("doubtful 42"));
+        assertEquals(locked && !doubts, peer.core.holds(TOKEN, peer.nowMs));
+        peer.call(Kind.LOCK_RELEASE, Peer.bytes("l"), TOKEN);
+        silence(1);
+        assertEquals(doubts || graceMs != 0, peer.told.contains("doubtful 42"), "a released lock protects nothing");
+    }
+
+    @Test
+    void eachWithdrawalIsReportedOnce() {
+        begin(500);
+        for (long index : new long[] {0, 30, 30, 40}) {
+            peer.withdrawnIndex = index;
+            peer.disconnect();
+            peer.ready();
+        }
+        peer.told.removeIf("disconnected"::equals);
+        assertEquals(Arrays.asList("connected 42", "connected 42", "withdrawn", "connected 42", "connected 42",
+                "withdrawn"), peer.told);
+    }
+
+    @Test
+    void aLimitedWaitBelowTheFloorHasTimedOut() {
+        begin(0);
+        Peer.Noted acquire = peer.acquire("l", 100);
+        peer.send();
+        peer.reply(peer.take(Kind.LOCK_ACQUIRE), Kind.LOCK_REPLY, 20L, false, 0L, 1L);
+        peer.disconnect();
+        peer.ready();
+        peer.error(peer.take(Kind.LOCK_ACQUIRE), VxcError.ESEQUENCE.code, "");
+        assertFalse(acquire.reply.truth("acquired"));
     }
 
     @Test

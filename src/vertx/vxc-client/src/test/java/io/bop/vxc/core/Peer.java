@@ -75,6 +75,7 @@ final class Peer implements CoreListener {
     List<String> members = Collections.emptyList();
     boolean recordsMemberLists; // in asked
     long leaseMs = 9000;
+    long withdrawnIndex;
     long nowMs = 1000;
     long sentBytes; // on this connection
     String sessionOutcome = "";
@@ -232,11 +233,17 @@ final class Peer implements CoreListener {
                 1L << 24, NONE, NONE, 1L, 1L, NONE, 1L);
     }
 
+    /** Announces state format 6. */
+    void migrate() {
+        event(Kind.HELLO_REPLY, 1L, 1024L, 7L, new byte[16], 1L, NONE, true, NONE, 1L << 24, NONE, NONE, 1L, 1L, NONE,
+                1L);
+    }
+
     void answerSession() {
         Asked session = asked.poll();
         assertNotNull(session, "a session was asked for");
         boolean resumed = session.kind() == Kind.SESSION_RESUME;
-        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), leaseMs, resumed, false, 0L);
+        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), leaseMs, resumed, false, withdrawnIndex);
     }
 
     void number(Asked to, long index, long number) {
@@ -248,6 +255,16 @@ final class Peer implements CoreListener {
     @Override
     public void connected(ServerInfo server, long session) {
         told.add("connected " + session);
+    }
+
+    @Override
+    public void serverChanged(ServerInfo server) {
+        told.add("changed " + server.hasSharedLockSessions());
+    }
+
+    @Override
+    public void registrationsWithdrawn() {
+        told.add("withdrawn");
     }
 
     @Override

@@ -97,6 +97,12 @@ final class ScenarioDriver {
             case "expire":
                 peer.event(Kind.EVENT_SESSION, INDEX, 0L, core.sessionId(), SESSION_EXPIRED);
                 break;
+            case "migrate":
+                peer.migrate();
+                break;
+            case "closing":
+                peer.event(Kind.EVENT_CLOSING);
+                break;
             case "close":
                 peer.disconnect();
                 break;
@@ -249,6 +255,9 @@ final class ScenarioDriver {
                 break;
             case "connection":
                 assertEquals(expected, core.isDown() ? "down" : "up");
+                break;
+            case "floor":
+                assertEquals(Long.parseLong(expected), oldest(subject).frame.floor);
                 break;
             case "parked":
                 assertEquals(Integer.parseInt(expected), parked);

@@ -14,6 +14,7 @@ import io.bop.vxc.core.CoreListener;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.core.Router;
 import io.bop.vxc.core.SessionWish;
+import io.bop.vxc.testing.Wait;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -111,6 +112,7 @@ class ConnectionTest implements CoreListener {
     private final class FakeLink implements Link {
         private final Node node;
         private boolean open = true;
+        private boolean stopsAtWrite; // the node announces a close, and resets the connection
         private final ByteBuffer toNode = ByteBuffer.allocate(1 << 16);
         private final ByteBuffer toClient = ByteBuffer.allocate(1 << 16);
 
@@ -136,7 +138,7 @@ class ConnectionTest implements CoreListener {
 
         @Override
         public int read(ByteBuffer to) {
-            if (!node.up) {
+            if (!node.up && !hasInput()) {
                 return -1;
             }
             toClient.flip();
@@ -151,6 +153,10 @@ class ConnectionTest implements CoreListener {
 
         @Override
         public long write(ByteBuffer[] parts) throws IOException {
+            if (stopsAtWrite) {
+                toClient.put(Frame.encode(Frame.EVENT, Kind.EVENT_CLOSING.number, 0, new byte[0]));
+                node.up = false;
+            }
             if (!node.up) {
                 throw new IOException("Broken pipe");
             }
@@ -616,6 +622,34 @@ class ConnectionTest implements CoreListener {
         connection.turn(nowMs, false);
         assertFalse(connection.holds(TOKEN, nowMs));
         until(() -> told.contains("lock"), 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHolderThatWakesBeforeTheIoThreadAwaitsItsCheck(boolean stillOpen) {
+        cluster("10.0.0.1:1", 1);
+        lock();
+        primary.up = stillOpen;
+        nowMs += LEASE_MS / 2;
+        CompletableFuture<Boolean> held = new CompletableFuture<>();
+        Thread holder = new Thread(() -> held.complete(connection.holds(TOKEN, nowMs)));
+        long beforeMs = Loop.nowMs();
+        holder.start();
+        Wait.until("the holder waits", () -> holder.getState() != Thread.State.RUNNABLE);
+        Wait.until("the holder has its result", () -> {
+            connection.turn(nowMs + Loop.nowMs() - beforeMs, false);
+            return held.isDone();
+        });
+        assertEquals(stillOpen, held.join());
+    }
+
+    @Test
+    void aFailedWriteDoesNotHideAnAnnouncedClose() {
+        cluster("10.0.0.1:1", 1);
+        lock().stopsAtWrite = true;
+        advance(LEASE_MS / 2);
+        assertFalse(primary.up);
+        assertTrue(connection.holds(TOKEN, nowMs));
     }
 
     @Test
