@@ -26,6 +26,7 @@ const struct kind kinds[] = {
     {VXC_KIND_WATCH_ADD, LEVEL_READ, SCOPE_WATCH, false},
 
     {VXC_KIND_TRANSACTION, LEVEL_WRITE, SCOPE_TRANSACTION, false},
+    {VXC_KIND_FENCED_WRITE, LEVEL_WRITE, SCOPE_TRANSACTION, true},
 
     {VXC_KIND_SESSION_EXPIRE, LEVEL_ADMIN, SCOPE_WHOLE, false},
 
@@ -176,7 +177,8 @@ void kinds_check_complete(struct world *world)
         const uint16_t number = schemas[i].kind;
         const bool is_peer = number >= VXC_KIND_PEER_HELLO && number <= VXC_KIND_PEER_LAST;
         /* These add no content that needs a permission. */
-        const bool is_transport = number == VXC_KIND_FRAGMENT || number == VXC_KIND_EVENT_RENEWAL;
+        const bool is_transport = number == VXC_KIND_FRAGMENT || number == VXC_KIND_EVENT_RENEWAL ||
+                                  number == VXC_KIND_EVENT_CLOSING;
         const bool is_known = schemas[i].role == VXC_ROLE_EVENT
                                   ? number >= VXC_KIND_EVENT_DATA && number <= VXC_KIND_EVENT_CHANGE
                                   : !vxc_message_is_request(number) ||

@@ -231,6 +231,21 @@ static void fill_transaction(struct draft *d, struct vxc_msg_transaction *transa
     }
 }
 
+/* No lock has its token. It needs the permissions of a transaction with two equal branches. */
+static void fill_fenced_write(struct draft *d, struct vxc_msg_fenced_write *fenced)
+{
+    struct request *r = d->request;
+    const struct vxc_message put = make_message(d, VXC_KIND_MAP_PUT, 1);
+
+    r->objects[0] = choose_object(d, LEVEL_READ);
+    r->objects[2] = r->objects[1];
+    r->levels[0] = LEVEL_READ;
+    r->levels[1] = r->levels[2] = LEVEL_WRITE;
+    fenced->lock = vxc_slice_of_string(object_names[r->objects[0]]);
+    fenced->token = UINT64_MAX;
+    add_message(&d->lists[0], &fenced->write, &put, true);
+}
+
 static void fill_state_sync(struct draft *d, struct vxc_msg_state_sync *sync)
 {
     struct vxc_sync_operation operation = {.tag = VXC_SYNC_MAP_UPDATED};
@@ -497,6 +512,9 @@ static void complete(struct draft *d, struct vxc_message *m)
         break;
     case VXC_KIND_TRANSACTION:
         fill_transaction(d, &m->transaction);
+        break;
+    case VXC_KIND_FENCED_WRITE:
+        fill_fenced_write(d, &m->fenced_write);
         break;
     case VXC_KIND_STATE_SYNC:
         fill_state_sync(d, &m->state_sync);
