@@ -160,6 +160,9 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
         reply.message = "the lock request was canceled";
     }
+    if (!core->has_shared_locks) { /* below state format 6 */
+        vxc_payload_explain_old_server(p->kind, vxc_slice(p->payload, p->payload_size), &reply);
+    }
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* Asked again after the wait was over: the same answer as by event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};

@@ -25,6 +25,11 @@ bool vxc_operation_is_read(int operation);
  * answer to them that says what to do. */
 bool vxc_operation_is_of_members(int operation);
 
+/* For a reply from a release before 0.4.0, which reports a condition on a lock as invalid: changes
+ * that error to VXC_EUNSUPPORTED. `kind` and `payload` are those of the request. */
+void vxc_payload_explain_old_server(uint16_t kind, struct vxc_slice payload,
+                                    struct vxc_reply *reply);
+
 /* Reads a reply of any request; a message that cannot be one is a reply with code VXC_EPROTO. */
 void vxc_payload_read_reply(uint16_t kind, struct vxc_slice payload, struct vxc_reply *reply,
                             struct vxc_error *err);
