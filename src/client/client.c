@@ -322,6 +322,11 @@ void vxc_client_close_grace(struct vxc_client *client, uint32_t grace_ms)
     unlock(client);
 }
 
+static bool has_final_requests(const struct vxc_core *core)
+{
+    return vxc_core_is_telling_grace(core) || vxc_core_is_canceling(core);
+}
+
 /* An open session is left to its lease: only who ends without a word has none but the grace. */
 static void say_farewell(struct vxc_client *client)
 {
@@ -334,12 +339,12 @@ static void say_farewell(struct vxc_client *client)
     lock(client);
     vxc_core_give_up_acquires(client->core);
     vxc_core_keep_session(client->core);
-    waits = vxc_core_is_telling_grace(client->core);
+    waits = has_final_requests(client->core);
     unlock(client);
     while (waits && vxc_client_now_ms(client) < end_ms) {
         waits = vxc_client_wait(client, (int64_t)(end_ms - vxc_client_now_ms(client))) >= 0;
         lock(client);
-        waits = waits && vxc_core_is_telling_grace(client->core);
+        waits = waits && has_final_requests(client->core);
         unlock(client);
     }
 }
