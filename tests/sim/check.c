@@ -150,6 +150,18 @@ static bool same_found(const struct op *op, const struct outcome *outcome,
     return reply->found == outcome->found;
 }
 
+/* The retry of an acquire below the floor shows only that it neither waits nor holds the lock. A
+ * client that has canceled it reports that, even if it had timed out first. */
+static bool has_left_no_trace(const struct op *op, const struct outcome *outcome,
+                              const struct vxc_reply *reply)
+{
+    if (outcome->found) {
+        return !reply->found && (reply->code == 0 || reply->code == VXC_ECANCELED) &&
+               history_lock_token(history_of(op->client), op->session, op->name) != outcome->token;
+    }
+    return reply->code == VXC_ECANCELED && outcome->code == 0 && outcome->number == 0;
+}
+
 /* A write's answer is what its place in the history gave. */
 static void check_write(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
@@ -163,9 +175,8 @@ static void check_write(struct world *world, const struct op *op, const struct v
                       ") took effect at %" PRIu64 ", but no applied entry has it",
                       op->client->number, op->kind, op->session, reply->sequence, reply->index);
     }
-    if (acquire && reply->code == 0 && !reply->found && outcome->found &&
-        history_lock_token(history_of(op->client), op->session, op->name) != outcome->token) {
-        return; /* below the floor, a grant that has been released since leaves no trace */
+    if (acquire && has_left_no_trace(op, outcome, reply)) {
+        return;
     }
     if (reply->code != outcome->code || (reply->code == 0 && !same_found(op, outcome, reply)) ||
         (!acquire && reply->code == 0 && reply->index != outcome->index) ||
