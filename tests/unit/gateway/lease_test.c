@@ -358,7 +358,7 @@ static void a_migration_is_announced_and_applies_to_open_sessions(void **state)
 static void a_stopping_node_starts_no_grace_period(void **state)
 {
     struct world *w = *state;
-    struct client c, resuming, released;
+    static struct client c, resuming, released; /* the teardown after a failure uses them */
     struct vxc_message m;
     const uint64_t session = open_session(w, &c, CLOSING);
 
