@@ -56,9 +56,9 @@ public final class TestNode {
     /**
      * Crashes the node: it does not leave the cluster, release its locks or send another event bus message.
      *
-     * <p>On return, its Vert.x is closed and its sessions have expired, without the usual wait for their timeouts. Its
+     * <p>On return, its Vert.x is closed and its session has expired, without the usual wait for its timeout. Its
      * locks and registrations are therefore gone, and its HA verticles are about to fail over. If the server is
-     * stopped, the sessions expire in {@link TestCluster#startServer}.
+     * stopped, the session expires in {@link TestCluster#startServer}.
      *
      * <p>Unlike in a crash, the stop methods of its verticles run, but their calls to the cluster fail and their
      * messages are discarded.
@@ -115,7 +115,7 @@ public final class TestNode {
     }
 
     /**
-     * Expires the node's sessions, as after a JVM pause longer than {@code sessionTimeoutMs}. The server must be
+     * Expires the node's session, as after a JVM pause longer than {@code sessionTimeoutMs}. The server must be
      * running.
      *
      * <p>On return, its locks are free and the other nodes have seen it leave. It has then rejoined with the same id
@@ -129,7 +129,7 @@ public final class TestNode {
             if (server.isStopped()) {
                 throw deadline.failure("the server is stopped; call startServer first", null);
             }
-            server.expireSessions(id(), deadline);
+            server.expireSession(id(), deadline);
         });
     }
 
@@ -159,7 +159,7 @@ public final class TestNode {
 
     void expireIfKilled(Deadline deadline) {
         if (killed && !server.isStopped()) {
-            server.expireSessions(id(), deadline);
+            server.expireSession(id(), deadline);
         }
     }
 

@@ -5,8 +5,6 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.vertx.config.PrivateServer;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -53,19 +51,15 @@ final class TestServer {
 
     /** Returns the sessions of all namespaces. */
     List<SessionInfo> sessions(Deadline deadline) {
-        return new ArrayList<>(deadline.get("the session list", admin().cluster().sessions()));
+        return deadline.get("the session list", admin().cluster().sessions());
     }
 
-    /** Expires the main session and the lock sessions of a node. */
-    void expireSessions(String nodeId, Deadline deadline) {
-        expireSessions(session -> session.nodeId().equals(nodeId) || session.name().equals(nodeId), deadline);
+    void expireSession(String nodeId, Deadline deadline) {
+        expireSessions(session -> session.nodeId().equals(nodeId), deadline);
     }
 
     private void expireSessions(Predicate<SessionInfo> selected, Deadline deadline) {
-        List<SessionInfo> sessions = sessions(deadline);
-        // Lock sessions come first, so that the locks of a node are free when the others see it leave.
-        sessions.sort(Comparator.comparing(SessionInfo::nodeId));
-        for (SessionInfo session : sessions) {
+        for (SessionInfo session : sessions(deadline)) {
             if (selected.test(session)) {
                 deadline.get("a session to expire", admin().cluster().expireSession(session.session()));
             }
