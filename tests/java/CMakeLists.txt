@@ -70,6 +70,28 @@ vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/jav
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
 vxc_add_test(java.api TIER compatibility RELEASES COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
 
+# The tests of each release since 0.2.0, in parts of a few minutes.
+vxc_add_test(build.released_tests FIXTURE COST 30 REQUIRES build.embedded
+    COMMAND tests/java/released/build vxc-client vxc-vertx5 vxc-junit5-vertx5)
+function(vxc_released_tests VERSION MODULE PARTS)
+    foreach(part RANGE 1 ${PARTS})
+        vxc_add_test(java.released.${VERSION}.${MODULE}.${part} TIER full COST 200 REQUIRES build.released_tests
+            COMMAND tests/java/released/run ${VERSION} ${MODULE} ${part}/${PARTS})
+    endforeach()
+endfunction()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../lib/releases.txt)
+file(STRINGS ../lib/releases.txt versions REGEX "^[0-9a-f]")
+list(TRANSFORM versions REPLACE "^[^ ]+ [^ ]+ [^ ]+ ([^ ]+).*" "\\1")
+foreach(version IN LISTS versions)
+    if(version VERSION_GREATER_EQUAL 0.2.0)
+        vxc_released_tests(${version} vxc-client 1)
+        vxc_released_tests(${version} vxc-vertx5 5)
+    endif()
+    if(version VERSION_GREATER_EQUAL 0.3.0)
+        vxc_released_tests(${version} vxc-junit5-vertx5 1)
+    endif()
+endforeach()
+
 set(embedded REQUIRES build.embedded COMMAND)
 vxc_add_test(java.embedded.basic TIER full COST 30 ${embedded} tests/java/embedded/basic)
 vxc_add_test(java.embedded.cli TIER full COST 10 ${embedded} tests/java/embedded/cli)

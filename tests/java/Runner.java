@@ -3,18 +3,28 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * {@code Runner OUTPUT CLASS...}: runs JUnit classes and writes one TAP line per case to OUTPUT. A skipped case, a
- * failed assumption and a class without cases are failures.
+ * {@code Runner OUTPUT CLASS[,METHOD|,PROPERTY=VALUE]...}: runs each JUnit class without these methods and with these
+ * system properties, and writes one TAP line per case to OUTPUT. A skipped case, a failed assumption, a class without
+ * cases and an unknown method are failures.
  */
 public final class Runner implements TestExecutionListener {
     private final PrintStream output;
@@ -30,7 +40,12 @@ public final class Runner implements TestExecutionListener {
         Runner runner = new Runner(new PrintStream(arguments[0], StandardCharsets.UTF_8));
         Launcher launcher = LauncherFactory.create();
         for (int i = 1; i < arguments.length; i++) {
-            runner.run(launcher, arguments[i]);
+            Map<Boolean, List<String>> words = Stream.of(arguments[i].split(","))
+                    .collect(Collectors.partitioningBy(word -> word.contains("=")));
+            List<String> names = words.get(false);
+            words.get(true).forEach(word -> System.setProperty(word.split("=")[0], word.split("=")[1]));
+            runner.run(launcher, names.get(0), names.subList(1, names.size()));
+            words.get(true).forEach(word -> System.clearProperty(word.split("=")[0]));
         }
         if (runner.results == 0) {
             runner.report(false, "no test class was selected");
@@ -40,17 +55,25 @@ public final class Runner implements TestExecutionListener {
         System.exit(runner.failed ? 1 : 0); // tests may leave non-daemon threads
     }
 
-    private void run(Launcher launcher, String name) {
+    private void run(Launcher launcher, String name, List<String> excluded) {
         className = name.substring(name.lastIndexOf('.') + 1);
         int before = results;
         long startNs = System.nanoTime();
+        Set<String> unknown = new TreeSet<>(excluded);
+        PostDiscoveryFilter filter = test -> {
+            String method = test.getSource().filter(MethodSource.class::isInstance)
+                    .map(source -> ((MethodSource) source).getMethodName()).orElse("");
+            unknown.remove(method);
+            return FilterResult.includedIf(!excluded.contains(method));
+        };
         try {
             launcher.execute(LauncherDiscoveryRequestBuilder.request()
-                    .selectors(DiscoverySelectors.selectClass(name)).build(), this);
+                    .selectors(DiscoverySelectors.selectClass(name)).filters(filter).build(), this);
         } catch (RuntimeException | Error e) {
             report(false, className + " cannot run");
             printTrace(e);
         }
+        unknown.forEach(method -> report(false, className + " has no test " + method + " to exclude"));
         if (results == before) {
             report(false, className + " has no test cases");
         }

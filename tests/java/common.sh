@@ -47,6 +47,32 @@ write_config() {
 END
 }
 
+# run_junit NAME [VARIABLE=VALUE…] COMMAND…: runs a Runner that writes to /dev/fd/3.
+run_junit() {
+    # Results go to a pipe of their own, so that the output of tests cannot corrupt them.
+    if ! env -C "$work" "${@:2}" 3>&1 >"$work/output" 2>&1 </dev/null | tee "$work/results"; then
+        grep -q '^not ok' "$work/results" || echo "not ok $1: the JVM exited abnormally"
+        tail -n 200 "$work/output" | awk '{ print "# " $0 }'
+        return 1
+    fi
+    # A callback's failed assertion is only logged.
+    if grep -a -m 1 -A 30 'state of the dispatcher is used on' "$work/output" | sed 's/^/# /' | grep -a .; then
+        echo "not ok $1: thread confinement was violated"
+        return 1
+    fi
+    grep -a '^# VXC_TEST_SEED=' "$work/output" || :
+    grep -q '^1[.][.][1-9]' "$work/results" || fail "$1: the JVM exited before the last test"
+}
+
+# An embedded node exits shortly after its last JVM. Until then it writes to $work.
+await_embedded_node() {
+    local deadline=$((SECONDS + 60))
+    while pgrep -f "(^|-jar )$work/.*/vxcd-" >/dev/null; do
+        [ "$SECONDS" -lt "$deadline" ] || fail "the embedded node outlives the tests"
+        sleep 0.05
+    done
+}
+
 require_build() {
     [ -f "$tools/Runner.class" ] || fail "the Java tests are not built: run tests/java/build"
 }
