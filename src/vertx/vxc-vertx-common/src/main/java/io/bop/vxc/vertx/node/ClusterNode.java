@@ -65,6 +65,7 @@ public final class ClusterNode {
     final HighAvailability ha;
     final Locks locks;
     final Elections elections;
+    final SingletonSessions singletonSessions = new SingletonSessions(this);
     final Readiness readiness;
     final CloseSequence closing;
 
@@ -362,9 +363,10 @@ public final class ClusterNode {
         return session == 0 ? inSession(call) : call(() -> call.apply(client()));
     }
 
-    /** Returns the id of the session if the node holds a lock or a leadership, and otherwise 0. */
+    /** Returns the session of the calling singleton or of the node's locks and leaderships, or 0 if there is none. */
     public long lockSession() {
-        return isActive() ? locks.session() : 0;
+        long ofSingleton = singletonSessions.ofCaller();
+        return ofSingleton == 0 && isActive() ? locks.session() : ofSingleton;
     }
 
     /** Returns whether the context belongs to a singleton verticle, or to a verticle that one has deployed. */

@@ -12,11 +12,13 @@ import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.node.Candidate;
+import io.bop.vxc.vertx.node.ConnectionState;
 import io.vertx.core.Future;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +83,25 @@ public abstract class OneSession extends Scenario {
         job.awaitStart(1);
         of(node.adding("barrier"));
         assertEquals(next.fencingToken(), token("lock"));
+    }
+
+    @Test
+    void aFormerSingletonCannotWriteInTheNextSession() {
+        Node node = join(far());
+        Solo.Group job = new Solo.Group("job");
+        of(job.deploy(node.vertx));
+        Solo former = job.awaitStart(0);
+        job.stopGate = new CompletableFuture<>();
+        closing(() -> job.stopGate.complete(null));
+
+        expire(node);
+        Wait.until("it has rejoined", () -> node.manager.connectionState() == ConnectionState.REJOINED);
+        failure(former.call(() -> node.adding("count")), 0, "ESESSION");
+        assertEquals(1, of(node.adding("count")));
+
+        job.stopGate.complete(null);
+        assertEquals(2, of(job.awaitStart(1).call(() -> node.adding("count"))));
+        failure(former.call(() -> node.adding("count")), 0, "ESESSION");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /** A singleton verticle, which counts as running from the beginning of its start to the end of its stop. */
 final class Solo extends AbstractVerticle {
@@ -56,6 +57,11 @@ final class Solo extends AbstractVerticle {
 
     boolean isOn(Node node) {
         return vertx == node.vertx;
+    }
+
+    /** Makes a call on this verticle's context. */
+    <T> Future<T> call(Supplier<Future<T>> call) {
+        return Future.fromCompletionStage(CompletableFuture.completedFuture(null), context).compose(none -> call.get());
     }
 
     long token() {
