@@ -140,7 +140,7 @@ public abstract class LockFaults extends Scenario {
                 inject(fault, victim, random.nextInt(SESSION_TIMEOUT_MS), random.nextBoolean());
                 settle();
             }
-        } catch (AssertionError e) {
+        } catch (AssertionError | RuntimeException e) {
             printLogs();
             throw e;
         }
