@@ -171,6 +171,13 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     vxc_lease_detach(caller);
     if (lease->callers == NULL && code == VXC_ECLOSED && !caller->waives_grace &&
         (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0)) {
+        struct vxc_session_view view;
+
+        /* The client cannot learn of a later grant unless it resumes the session. */
+        if (vxc_gateway_has_state(g) &&
+            vxc_fsm_session(g->options.fsm, lease->session, &view) == 0 && view.locks_held == 0) {
+            lease->grace.spares_holder = false;
+        }
         lease->closed_ms = vxc_gateway_now_ms(g);
         g->leases_due_ms = 0;
     }
