@@ -11,8 +11,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The event bus requests that this node's consumers have received and not answered. Thread-safe. */
 final class AcceptedRequests {
-    /** Milliseconds for the other nodes to learn of a withdrawal, and for their last messages to arrive. */
-    private static final long ARRIVAL_MS = 500;
     /** Milliseconds without activity that show that no further request is queued for a busy consumer. */
     private static final long QUIET_MS = 50;
 
@@ -71,12 +69,15 @@ final class AcceptedRequests {
         return TimeUnit.NANOSECONDS.toMillis(nowNs - sinceNs) >= drainMs;
     }
 
-    /** The registrations have been withdrawn. Completes when all requests are answered, or after {@code drainMs}. */
-    CompletableFuture<Void> finish() {
+    /** Completes when all requests are answered, between {@code minMs} and {@code drainMs}. */
+    CompletableFuture<Void> finish(long minMs) {
+        if (minMs == 0 && unanswered.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         finishing = true;
         CompletableFuture<Void> finished = Threads.delay(drainMs);
         Stages.then(finished, () -> finishing = false);
-        Threads.after(ARRIVAL_MS, () -> check(finished));
+        Threads.after(minMs, () -> check(finished));
         return finished;
     }
 

@@ -26,6 +26,10 @@ final class CloseSequence {
     private static final long FURTHER_SILENCE_MS = 100;
     /** Milliseconds of {@code drainMs} that the withdrawal may take on an open connection, which may only be slow. */
     private static final long DELAY_MS_MAX = 2000;
+    /** Milliseconds for the other nodes to learn of a withdrawal, and for their last messages to arrive. */
+    private static final long ARRIVAL_MS = 500;
+    /** Milliseconds that an unfinished leave delays the exit of the JVM: enough for a failover or a restart. */
+    private static final long EXIT_MS_MAX = 5000;
 
     final CompletableFuture<Void> left = new CompletableFuture<>();
     private final ClusterNode node;
@@ -39,7 +43,7 @@ final class CloseSequence {
         requests = new AcceptedRequests(drainMs);
     }
 
-    /** The node may lead an election from now on. */
+    /** The event bus is starting. */
     void trackRequests() {
         if (drainMs > 0) {
             requests.track(node.vertx().eventBus());
@@ -57,21 +61,19 @@ final class CloseSequence {
      * is not a shared one.
      */
     CompletionStage<Void> drainAndStop() {
-        CompletableFuture<Void> stopped = withdraw().thenCompose(draining -> {
-            if (!draining) {
-                node.urgentStops().add(left);
-                return node.elections.stop(node.config().sessionTimeoutMs());
-            }
+        CompletableFuture<Void> stopped = withdraw().thenCompose(withdrawn -> {
+            CompletableFuture<Void> answered = requests.finish(withdrawn ? ARRIVAL_MS : 0);
+            CompletableFuture<Void> drained = withdrawn ? Threads.delay(drainMs) : answered;
             // No other node serves a singleton's addresses, so it does not wait for the end of the drain.
-            return requests.finish().thenCompose(done -> node.elections.stop(node.config().sessionTimeoutMs()))
-                    .runAfterBoth(Threads.delay(drainMs).thenRun(() -> node.urgentStops().add(left)), () -> { });
+            return CompletableFuture.allOf(drained.thenRun(() -> node.urgentStops().add(left)),
+                    answered.thenCompose(done -> node.elections.stop(node.config().sessionTimeoutMs())));
         });
         return stopped.isDone() ? stopped : stopped.thenRunAsync(() -> { }, task -> Threads.run("close", task));
     }
 
     /**
      * Vert.x removes a consumer before it reports that to the manager, and discards what other nodes send until they
-     * have learned of it. With {@code drainMs}, they learn first. Returns whether there is anything to drain.
+     * have learned of it. With {@code drainMs}, they learn first. Returns whether any registration was withdrawn.
      */
     private CompletableFuture<Boolean> withdraw() {
         if (drainMs == 0 || !node.isActive()) {
@@ -88,8 +90,25 @@ final class CloseSequence {
 
     /** The last step, for Vert.x. In an outage, it continues after the stage has completed. */
     CompletionStage<Void> finish() {
-        return node.isActive() ? unlessSilent(() -> leave(true), 0)
-                : silent ? CompletableFuture.completedFuture(null) : leave(true);
+        if (!node.isActive()) {
+            return silent ? CompletableFuture.completedFuture(null) : leave(true);
+        }
+        boolean exclusive = node.connectionState().isConnected() && (node.ha.isEnabled() || node.locks.areUsed());
+        return unlessSilent(() -> leave(true), 0).thenCompose(done -> {
+            if (!left.isDone()) {
+                node.log().warn("the cluster has not confirmed that node " + node.id() + " has left; unless it"
+                        + " responds soon, it treats the node as crashed");
+            }
+            return left.isDone() || !exclusive ? CompletableFuture.completedFuture(null) : delayExit();
+        });
+    }
+
+    /** An exit before the leave would cause a failover. If the JVM is already exiting, only Vert.x can wait. */
+    private CompletableFuture<Void> delayExit() {
+        CompletableFuture<Void> mayExit = Threads.delay(EXIT_MS_MAX);
+        Stages.into(mayExit, left);
+        return Threads.delayExit(mayExit) ? CompletableFuture.completedFuture(null)
+                : mayExit.thenRunAsync(() -> { }, node.dispatcher);
     }
 
     /**

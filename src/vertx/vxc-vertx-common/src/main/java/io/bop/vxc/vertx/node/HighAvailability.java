@@ -59,6 +59,10 @@ final class HighAvailability {
         }
     }
 
+    boolean isEnabled() {
+        return enabled.get();
+    }
+
     // ---- Vert.x's blocking calls of the HA map ----
 
     boolean isCutOff() {

@@ -117,6 +117,11 @@ final class Locks {
         return session == 0 && fallback.holdsAny() ? node.session.id() : session;
     }
 
+    /** Whether the current session may own a lock. */
+    boolean areUsed() {
+        return usedSession == node.session.id() || fallback.holdsAny();
+    }
+
     void sessionLost(long session) {
         if (session == usedSession) {
             node.activity().lockSessionLosses.increment();

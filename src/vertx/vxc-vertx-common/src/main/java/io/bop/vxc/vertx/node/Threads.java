@@ -63,6 +63,18 @@ public final class Threads {
         return elapsed;
     }
 
+    /** Makes an exit of the JVM wait for the stage. Returns false if the exit has already begun. */
+    static boolean delayExit(CompletableFuture<?> until) {
+        Thread hook = new Thread(until::join, name("exit"));
+        try {
+            Runtime.getRuntime().addShutdownHook(hook);
+        } catch (IllegalStateException exiting) {
+            return false;
+        }
+        until.thenRun(() -> Runtime.getRuntime().removeShutdownHook(hook)); // fails harmlessly during the exit
+        return true;
+    }
+
     /**
      * Keeps the JVM from ending until the returned task runs. While a node joins there may be daemons only: main has
      * returned, and Vert.x starts its event loops when it has joined.

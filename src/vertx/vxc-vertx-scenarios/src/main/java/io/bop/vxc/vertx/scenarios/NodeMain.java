@@ -112,6 +112,9 @@ final class NodeMain {
             case "close":
                 node.close();
                 return "done";
+            case "exit":
+                System.exit(0);
+                return "done";
             default:
                 return "what is " + words[0] + "?";
         }
