@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /**
  * Sends the requests for shared data, with their session and fence. A request that fails because the session is lost is
- * retried in the next one, unless it is part of a write that was called while the node held a lock. Immutable.
+ * retried in the next one, unless it is part of an unfenced write that was called under a lock. Immutable.
  */
 final class DataAccess {
     final ClusterNode node;
@@ -47,7 +47,7 @@ final class DataAccess {
 
     /** For all steps of a write that the application is calling now. A step that calls this again changes nothing. */
     DataAccess forWrite() {
-        return captured ? this : new DataAccess(node, fence, true, node.lockSession());
+        return captured ? this : new DataAccess(node, fence, true, isFenced() ? 0 : node.lockSession());
     }
 
     <H extends DataHandle<H>, T> CompletionStage<T> send(Function<VxcClient, H> object,

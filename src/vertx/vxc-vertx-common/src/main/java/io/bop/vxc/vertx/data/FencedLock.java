@@ -2,7 +2,6 @@ package io.bop.vxc.vertx.data;
 
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.vertx.node.ClusterNode;
-import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.shareddata.Lock;
@@ -23,12 +22,15 @@ public final class FencedLock implements Lock {
     private final HeldLock held;
     private final Context context;
     private final Consumer<HeldLock> release;
+    private final Runnable ended;
 
     public FencedLock(HeldLock held, Context context, Consumer<HeldLock> release) {
-        this(null, held, context, release);
+        this(null, held, context, release, () -> { });
     }
 
-    public FencedLock(ClusterNode node, HeldLock held, Context context, Consumer<HeldLock> release) {
+    /** @param ended runs, possibly repeatedly, when the holder releases the lock or learns of its loss */
+    public FencedLock(ClusterNode node, HeldLock held, Context context, Consumer<HeldLock> release, Runnable ended) {
+        this.ended = ended;
         this.node = node;
         this.held = held;
         this.context = context;
@@ -50,17 +52,22 @@ public final class FencedLock implements Lock {
 
     /** Returns false once the lock is released or known to be lost. True is no guarantee; rely on the token. */
     public boolean isHeld() {
-        return held.isHeld();
+        if (held.isHeld()) {
+            return true;
+        }
+        ended.run();
+        return false;
     }
 
     /** Returns a future that completes with the reason if the lock is lost before it is released. */
     public Future<String> lost() {
-        return Future.fromCompletionStage(Stages.unwrapped(held.lost()), context);
+        return Future.fromCompletionStage(held.lost().whenComplete((reason, none) -> ended.run()), context);
     }
 
     /** Releases the lock to the next waiter. Calling it again has no effect. */
     @Override
     public void release() {
+        ended.run();
         release.accept(held);
     }
 }

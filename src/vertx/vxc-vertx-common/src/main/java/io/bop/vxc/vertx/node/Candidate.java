@@ -125,7 +125,7 @@ public final class Candidate {
         obstacle = null;
         Leadership term = new Leadership(node, lock);
         leadership = term;
-        node.singletonSessions.elected(term);
+        node.holders.elected(term);
         starting = true;
         log.info("this node leads election " + name + " with fencing token " + lock.token());
         Stages.then(term.end, () -> warnIfStuck(term));

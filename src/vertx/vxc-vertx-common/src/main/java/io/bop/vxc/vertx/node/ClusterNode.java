@@ -65,7 +65,7 @@ public final class ClusterNode {
     final HighAvailability ha;
     final Locks locks;
     final Elections elections;
-    final SingletonSessions singletonSessions = new SingletonSessions(this);
+    final HolderSessions holders = new HolderSessions(this);
     final Readiness readiness;
     final CloseSequence closing;
 
@@ -235,6 +235,7 @@ public final class ClusterNode {
     /** Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join. */
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
+        closing.trackRequests();
         CompletableFuture<Void> result = new CompletableFuture<>();
         publishInfo(System.nanoTime(), result);
         return result;
@@ -332,12 +333,12 @@ public final class ClusterNode {
         Context context = vertx.getOrCreateContext();
         return call(() -> activity.lockWait(locks.acquire(name, timeoutMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, null)
                 .thenApply(held -> held.orElseThrow(() -> new LockTimeoutException(name)))
-                .thenApply(held -> new FencedLock(this, held, context, locks::release))));
+                .thenApply(held -> new FencedLock(this, held, context, locks::release,
+                        holders.acquired(context, held)))));
     }
 
     /** @param deploy runs on the caller's context each time that the node is elected */
     Future<Candidate> campaign(String name, Function<Leadership, Future<String>> deploy) {
-        closing.trackRequests();
         return Contexts.future(vertx, call(() -> elections.campaign(name, deploy)));
     }
 
@@ -363,10 +364,10 @@ public final class ClusterNode {
         return session == 0 ? inSession(call) : call(() -> call.apply(client()));
     }
 
-    /** Returns the session of the calling singleton or of the node's locks and leaderships, or 0 if there is none. */
+    /** Returns the session of the caller's locks and leaderships, otherwise that of the node's, or 0 without any. */
     public long lockSession() {
-        long ofSingleton = singletonSessions.ofCaller();
-        return ofSingleton == 0 && isActive() ? locks.session() : ofSingleton;
+        long ofCaller = holders.ofCaller();
+        return ofCaller == 0 && isActive() ? locks.session() : ofCaller;
     }
 
     /** Returns whether the context belongs to a singleton verticle, or to a verticle that one has deployed. */

@@ -369,6 +369,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     public void sessionLost(long session, String reason) {
         node.activity().sessionLosses.increment();
         node.locks.sessionLost(session);
+        node.holders.sessionLost(session);
         node.registrations.sessionEnded();
         events().sessionLost(reason);
     }

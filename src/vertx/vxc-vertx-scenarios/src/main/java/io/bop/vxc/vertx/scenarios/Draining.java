@@ -159,6 +159,25 @@ public abstract class Draining extends Scenario {
     }
 
     @Test
+    void acceptedRequestsAreFinishedDuringAnOutage() {
+        Node node = join(draining(Wait.NEVER_MS));
+        CompletableFuture<Message<String>> accepted = new CompletableFuture<>();
+        node.<String>consume(ADDRESS, accepted::complete);
+        Future<String> answer = join(config(server)).asking(ADDRESS);
+        Wait.of(accepted);
+        server.kill();
+
+        Future<Void> closed = node.vertx.close();
+        Wait.until("the withdrawal is abandoned", () -> said.count(UNDRAINED) > 0);
+        pause(1000);
+        assertFalse(closed.isComplete());
+        accepted.join().reply("done");
+
+        assertEquals("done", of(answer));
+        of(closed);
+    }
+
+    @Test
     void anOutageIsReportedAndDoesNotDelayClosing() {
         Node node = serving(draining(Wait.NEVER_MS));
         server.kill();

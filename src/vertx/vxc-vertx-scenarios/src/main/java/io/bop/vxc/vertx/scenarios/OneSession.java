@@ -13,6 +13,9 @@ import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ConnectionState;
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
@@ -49,6 +52,18 @@ public abstract class OneSession extends Scenario {
         return closing(of(Node.joining(config, new VertxOptions().setHAEnabled(true))));
     }
 
+    /** Returns a future whose continuations run in a new verticle. */
+    private static Future<?> inVerticle(Node node) {
+        CompletableFuture<Context> started = new CompletableFuture<>();
+        of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void start() {
+                started.complete(context);
+            }
+        }, new DeploymentOptions()));
+        return Future.fromCompletionStage(started, started.join());
+    }
+
     /** Returns 0 for a free lock. */
     private long token(String lock) {
         return Wait.of(operator.lock(lock).info()).filter(LockInfo::isHeld).map(LockInfo::token).orElse(0L);
@@ -83,6 +98,45 @@ public abstract class OneSession extends Scenario {
         job.awaitStart(1);
         of(node.adding("barrier"));
         assertEquals(next.fencingToken(), token("lock"));
+    }
+
+    @Test
+    void aHolderThatDoesNotKnowOfItsLossCannotWriteInTheNextSession() {
+        Node node = join(far());
+        Future<?> verticle = inVerticle(node);
+        FencedLock lock = of(verticle.compose(on -> node.locking("lock", 0)));
+
+        expire(node);
+        Wait.until("it has rejoined", () -> node.manager.connectionState() == ConnectionState.REJOINED);
+
+        failure(verticle.compose(on -> node.adding("count")), 0, "ESESSION");
+        assertEquals(1, (long) of(inVerticle(node).compose(on -> node.adding("count"))));
+        lock.release();
+        assertEquals(2, (long) of(verticle.compose(on -> node.adding("count"))));
+    }
+
+    @Test
+    void aHolderThatNeverReleasesCanEventuallyWriteAgain() {
+        Node node = join(far().put("sessionTimeoutMs", SHORT_LEASE_MS));
+        Future<?> verticle = inVerticle(node);
+        of(verticle.compose(on -> node.locking("lock", 0)));
+        expire(node);
+        Wait.until("it can write", () -> of(verticle.compose(on -> node.adding("count")).map(true).otherwise(false)));
+    }
+
+    @Test
+    void aGrantAfterTheDisconnectionDoesNotKeepAWaiterAlive() {
+        Node node = joinHa(far());
+        node.consume("work");
+        FencedLock held = of(near.locking("lock", 0));
+        node.locking("lock", Wait.NEVER_MS);
+        awaitWaiter("lock");
+
+        network.cutLoudly();
+        Wait.until("the server has seen the close", () -> near.listeners("work").isEmpty());
+        held.release();
+
+        Wait.until("the lock is free", () -> token("lock") == 0);
     }
 
     @Test
@@ -201,6 +255,23 @@ public abstract class OneSession extends Scenario {
 
         assertEquals(workers, Worker.RUNNING);
         assertTrue(candidate.isLeader());
+    }
+
+    @Test
+    void aJvmThatExitsDuringAShortOutageLeavesCleanly() {
+        for (String close : new String[] {"close", "close-at-exit"}) {
+            NodeProcess jvm = closing(new NodeProcess(far().put("closeGraceMs", 0), 1, folder.resolve(close + ".log")));
+            jvm.ask("lock lock");
+
+            network.cutLoudly();
+            jvm.ask(close);
+            jvm.tell("exit");
+            pause(1500);
+            network.heal();
+
+            Wait.until("it has left", () -> token("lock") == 0);
+            assertEquals(Collections.emptyMap(), near.haEntries());
+        }
     }
 
     @Test
