@@ -55,7 +55,7 @@ public abstract class WatchLifetime extends Scenario {
     }
 
     private Future<String> deploy(Supplier<Future<?>> start) {
-        return node.vertx.deployVerticle(verticle(start));
+        return node.vertx.deployVerticle(() -> verticle(start), new DeploymentOptions());
     }
 
     private Candidate singleton(DeploymentOptions options, Supplier<Future<?>> start) {
@@ -78,7 +78,7 @@ public abstract class WatchLifetime extends Scenario {
 
     private void assertOutlives(DeploymentOptions options) {
         changes.clear();
-        String id = of(node.vertx.deployVerticle(verticle(this::watch), options));
+        String id = of(node.vertx.deployVerticle(() -> verticle(this::watch), options));
         List<String> expected = new ArrayList<>();
         for (int i = 0; i < WRITES; i++) {
             Future<Void> written = map.put("k", i);
