@@ -186,6 +186,10 @@ class HostileValuesTest {
     void moreReferencesThanTheBoundAreRefused() {
         Object[] many = new Object[JavaObjects.REFERENCES_MAX];
         Arrays.fill(many, "the same");
-        assertTrue(refusal(stream(many)).contains(JavaObjects.REFERENCES_MAX + " references"));
+        byte[] bytes = stream(many);
+        JavaObjects objects =
+                new JavaObjects(AllowList.of(Collections.emptyList()), JavaObjects.DEPTH_MAX, Wait.NEVER_MS);
+        String message = timedRefusal(() -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length)));
+        assertTrue(message.contains(JavaObjects.REFERENCES_MAX + " references"), message);
     }
 }
