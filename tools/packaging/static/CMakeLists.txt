@@ -37,3 +37,8 @@ foreach(program vxcd vxc)
         -B${CMAKE_SYSROOT}/usr/lib/${VXC_STATIC_TRIPLET}
         LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:--build-id LINKER:-Map=${program}.map)
 endforeach()
+
+# That jar holds two architectures, and must stay small. No client request passes through this code.
+foreach(target vxcd vxc_node vxc_image)
+    target_compile_options(${target} PRIVATE -Os)
+endforeach()
