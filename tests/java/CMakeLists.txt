@@ -31,8 +31,8 @@ foreach(line IN LISTS lines)
         set(options TIER full REQUIRES older.build.releases)
     elseif(part STREQUAL "releases")
         set(options TIER compatibility RELEASES REQUIRES build.releases)
-    elseif(part STREQUAL "suites")
-        # Vert.x's own suites use fixed ports, and TTLs of a few milliseconds.
+    elseif(part STREQUAL "suites" OR name STREQUAL "java.vxc-vertx5.portable")
+        # Vert.x's own suites use fixed ports, and TTLs and lock waits of a few milliseconds.
         list(APPEND options SERIAL)
     elseif(module MATCHES "^vxc-(client|vertx-common)$" OR part STREQUAL "faults")
         list(APPEND options SOAK VXC_JAVA_KILL9_ROUNDS=5 VXC_JAVA_CUT_STRIDE=1 VXC_JAVA_CONSUMERS=80000
