@@ -542,12 +542,6 @@ public final class Core {
     }
 
     /** Releases a lock that the application no longer uses. It is retried until it succeeds or the session ends. */
-    public void discardLock(long token, long nowMs) {
-        session.discardLock(token);
-        submitCleanups(nowMs);
-    }
-
-    /** The same for a lock that may have been kept after its loss. It has no effect in another session. */
     public void discardLock(long sessionId, byte[] name, long token, long nowMs) {
         if (sessionId == session.id()) {
             session.discardLock(name, token);

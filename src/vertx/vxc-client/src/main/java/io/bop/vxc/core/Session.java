@@ -255,14 +255,6 @@ final class Session {
     }
 
     /** Releases a lock in the background, without reporting it as lost. */
-    void discardLock(long token) {
-        Locks.Held lock = locks.take(token);
-        if (lock != null) {
-            cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, token));
-        }
-    }
-
-    /** The same for a lock that may already have been reported as lost. */
     void discardLock(byte[] lock, long token) {
         locks.take(token);
         cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock, token));
