@@ -37,9 +37,10 @@ final class Answers {
                 health.completeExceptionally(withAdvice(failure));
             }
         });
-        Threads.after(HEALTH_MS_MAX, () -> node.dispatcher.execute(() -> health.completeExceptionally(
-                new VertxException("the cluster did not respond within " + HEALTH_MS_MAX
-                        + " ms: this node may have lost its cluster membership", true))));
+        long timer = node.vertx().setTimer(HEALTH_MS_MAX, fired -> health.completeExceptionally(new VertxException(
+                "the cluster did not respond within " + HEALTH_MS_MAX
+                        + " ms: this node may have lost its cluster membership", true)));
+        health.whenComplete((done, failure) -> node.vertx().cancelTimer(timer));
         return health;
     }
 
