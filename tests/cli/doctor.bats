@@ -47,6 +47,28 @@ slowly() {
     vxc doctor | grep -q '^well '
 }
 
+skips_host() {
+    says_unknown host 'pass --data' &&
+        jq -e 'all(.[][]; IN(.check; "file system", "room", "flushes", "open files", "memory") | not)' <<<"$report"
+}
+
+@test "a client's disk, limits and memory are checked only with --data" {
+    start_another remote
+    local endpoint
+    endpoint=$(cat remote/endpoint)
+    rm remote/endpoint # the node now appears to run on another machine
+    ulimit -n 1000
+    cli_wait_until answered -e "$endpoint"
+    skips_host
+    jq -e 'any(.well[]; .check == "versions")' <<<"$report"
+    examined -e "$endpoint" --data .
+    finds 'open files' 'only 1000'
+    kill -STOP "$another"
+    examined -e "$endpoint" --timeout 200ms
+    skips_host
+    finds node 'no node is serving' critical
+}
+
 reports_memory_and_slow_disk() {
     slowly 130 vxc doctor --data big >text
     [ $? -eq 1 ] && grep '^critical  memory' text && grep '^warning   flushes' text

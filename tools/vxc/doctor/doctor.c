@@ -112,14 +112,21 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
     rv = vxc_doctor_find_place(d);
-    if (rv == 0) {
+    if (rv != 0) {
+        return rv;
+    }
+    if (d->is_client) {
+        vxc_doctor_unknown(d, "host",
+                           "no local node was found, so disk, limits and memory were not checked; "
+                           "to check them for a server, pass --data DIRECTORY");
+    } else {
         vxc_doctor_check_disk(d);
         vxc_doctor_check_flushes(d);
         vxc_doctor_check_limits(d);
         vxc_doctor_check_memory(d);
-        vxc_doctor_check_cluster(d);
     }
-    return rv;
+    vxc_doctor_check_cluster(d);
+    return 0;
 }
 
 void vxc_doctor_free(struct vxc_doctor *d)
@@ -249,7 +256,8 @@ const struct vxc_cli_command vxc_doctor_commands[] = {
      .details =
          "Checks the file system, disk space, fsync latency, resource limits, memory, "
          "quorum, sites, clocks and certificates. Findings are listed by severity, each with a "
-         "suggested command. If no node is reachable, only this host is checked.\n"
+         "suggested command. Disk, limits and memory are not checked on a client: a host with "
+         "endpoints, but without a data directory or --data.\n"
          "To measure fsync, it writes about 1 MiB to a temporary file. Exits with 1 if "
          "there is a finding.",
      .example = "vxc doctor\n"

@@ -23,6 +23,7 @@ struct vxc_doctor {
     json_t *last;            /* of the findings; borrowed */
     char data[PATH_MAX];     /* the data directory, or the folder where one would be made */
     bool has_data;           /* it is one */
+    bool is_client;          /* this host has endpoints, but neither a data directory nor --data */
     char *word;              /* the same, as a shell reads it */
     char *vxc;               /* "vxc" with the options that reach the cluster, for commands */
     int pid;                 /* of the node that runs on it; 0 = none that can be seen from here */

@@ -38,13 +38,15 @@ static bool read_endpoint(const char *data, char address[VXC_MEMBER_ADDRESS_SIZE
     return vxc_doctor_read_line(data, "endpoint", address, VXC_MEMBER_ADDRESS_SIZE);
 }
 
-/* One that only its owner may look into is one, too. */
+/* An inaccessible directory counts unless its link count shows that it has no subdirectories, like
+ * the unused volume of a client container. */
 static bool is_data(const char *path)
 {
     char lock[PATH_MAX + 16];
+    struct stat st;
 
     (void)snprintf(lock, sizeof lock, "%s/lock", path);
-    return access(lock, F_OK) == 0 || errno == EACCES;
+    return access(lock, F_OK) == 0 || (errno == EACCES && stat(path, &st) == 0 && st.st_nlink != 2);
 }
 
 /* The process that holds the lock of the directory, by its number here: a container has others. */
@@ -282,6 +284,7 @@ int vxc_doctor_find_place(struct vxc_doctor *d)
         return rv;
     }
     d->has_data = is_data(d->data);
+    d->is_client = !d->has_data && d->cli->client != NULL && d->cli->value[VXC_OPTION_DATA] == NULL;
     if (d->has_data) {
         d->pid = access(d->data, X_OK) == 0 ? find_holder(d->data) : find_only_process();
         find_status(d);
