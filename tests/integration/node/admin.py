@@ -141,7 +141,8 @@ for name in ("evil.example", "evil.example:7402", "127.0.0.1.evil.example", "loc
              "127.0.0.1@evil.example", "[::2]", "", ":", "]", "a" * 2000):
     got = status(get("/v1/status", f"Host: {name}\r\n"))
     check(f'a page that calls itself "{name[:30]}" reads nothing', got in (400, 403), got)
-for path, expected in (("/livez", 200), ("/readyz", 200), ("/startupz", 200), ("/metrics", 403), ("/", 403),
+for path, expected in (("/livez", 200), ("/readyz", 200), ("/startupz", 200), ("/primaryz", 200),
+                       ("/metrics", 403), ("/", 403),
                        ("/v1/page", 403), ("/livez/../metrics", 403)):
     got = status(get(path, "Host: proxy.example\r\n"))
     check(f"{path} returns {expected} for a proxy's Host header", got == expected, got)

@@ -15,7 +15,7 @@ from daemon import check, finish, until
 from wire import HANG_SECONDS
 
 PORT, LOG, OTHERS = int(sys.argv[1]), pathlib.Path(sys.argv[2]), [int(pid) for pid in sys.argv[3:]]
-PROBES = ("/livez", "/readyz?verbose", "/startupz")
+PROBES = ("/livez", "/readyz?verbose", "/startupz", "/primaryz")
 MONITORING = ("/metrics", "/v1/status")
 PAGES = ("/", "/page.js", "/page.css", "/v1/page")
 

@@ -38,7 +38,7 @@ export VERTX_CLUSTER_CLIENT_TLS=certs/admin
 vxc -q user add watcher --grant operator --token-file watcher || give_up 'there is an operator'
 vxc -q user add shop --grant write:shop --token-file shop
 
-for probe in /livez /readyz /startupz; do
+for probe in /livez /readyz /startupz /primaryz; do
     check "$probe needs nobody's name" answers $probe 200 ''
 done
 for path in /metrics /v1/status / /v1/page /nothing; do

@@ -69,6 +69,7 @@ equal '--admin with the port of --port is rejected' '2 1' "$status $(grep -c 'sa
 launch "$work/candidate" --port "${spare[1]}" --discover "127.0.0.1:${spare[1]},127.0.0.1:${spare[2]}" --expect 2
 is_unready_in discovering
 check 'discovering: /startupz fails' answers /startupz 503 discovering
+check 'discovering: /primaryz fails' answers /primaryz 503 discovering
 candidate=127.0.0.1:${spare[1]}
 check 'discovering: vxc check live succeeds' wait_until "$hang_seconds" vxc -e "$candidate" check live
 equal 'discovering: vxc check ready says why it fails' 1 "$(vxc -e "$candidate" check ready | grep -c 'not joined')"

@@ -3,6 +3,7 @@
 #include "access.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json_view.h"
 #include "base/memory.h"
 #include "https.h"
 #include "listen.h"
@@ -147,6 +148,19 @@ static unsigned write_started(struct admin *a, const struct request *request)
     return a->has_started ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
 }
 
+/* Independent of readiness: no other member can serve the clients of a primary that is not ready. */
+static unsigned write_primary(struct admin *a, const struct request *request)
+{
+    (void)request;
+    if (!ask(a)) {
+        return say_silent(a);
+    }
+    const bool is_primary = vxc_json_member_is(vxc_buffer_slice(&a->status), "role", "\"primary\"");
+
+    say(a, is_primary ? "primary\n" : "not the primary\n");
+    return is_primary ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
+}
+
 static unsigned write_status(struct admin *a, const struct request *request)
 {
     (void)request;
@@ -196,7 +210,8 @@ static unsigned write_page_data(struct admin *a, const struct request *request)
 static unsigned write_nothing(struct admin *a, const struct request *request)
 {
     (void)request;
-    say(a, "not found; available: /metrics, /livez, /readyz?verbose, /startupz and /v1/status\n");
+    say(a, "not found; available: /metrics, /livez, /readyz?verbose, /startupz, /primaryz and "
+           "/v1/status\n");
     return STATUS_NOT_FOUND;
 }
 
@@ -208,6 +223,7 @@ static const struct page pages[] = {
     {"/livez", ACCESS_OPEN, plain, write_live},
     {"/readyz", ACCESS_OPEN, plain, write_ready},
     {"/startupz", ACCESS_OPEN, plain, write_started},
+    {"/primaryz", ACCESS_OPEN, plain, write_primary},
     {"/v1/status", ACCESS_MONITOR, json, write_status},
     {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_page},
     {"/v1/page", ACCESS_OPERATOR, json, write_page_data},

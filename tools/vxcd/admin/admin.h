@@ -5,6 +5,7 @@
  *     GET /readyz      should clients be sent here? ?verbose tells of each check, ?exclude=NAME
  *                      leaves one out
  *     GET /startupz    has it caught up with its cluster since it was started?
+ *     GET /primaryz    is it the primary?
  *     GET /v1/status   the same as vxc status -o json
  *
  * It reads only. It has a thread of its own, and asks the node as probe.h says. So a node that
