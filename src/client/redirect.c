@@ -51,7 +51,7 @@ void vxc_redirect_describe(const struct vxc_redirect *redirect, char *text, size
     vxc_endpoint_format(&redirect->follower, follower);
     (void)snprintf(text, size,
                    "the primary at %s is unreachable (%s), but %s redirects to it; if it is "
-                   "running, make that address reachable or, with port forwarding, list an "
-                   "endpoint for every member",
+                   "running, make that address reachable, list an endpoint for every member, or "
+                   "point the load balancer or port forward at the primary",
                    primary, redirect->failure, follower);
 }

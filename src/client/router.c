@@ -223,6 +223,17 @@ static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
     return vxc_max_u64(place->due_ms, place->remote ? router->nearby_until_ms : 0);
 }
 
+/* Breaks a tie while the client may depend on a load balancer, where every learned address can cost
+ * a timeout: a configured endpoint follows a learned one, and learned ones take turns. */
+static bool is_preferred(const struct vxc_router *router, size_t at, size_t best)
+{
+    if (router->is_direct || best < router->given_count) {
+        return false;
+    }
+    return at < router->given_count ? router->at >= router->given_count
+                                    : router->places[at].due_ms < router->places[best].due_ms;
+}
+
 /* The place whose time comes first, beginning behind the present one. */
 static void choose(struct vxc_router *router, uint64_t now_ms)
 {
@@ -233,7 +244,7 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
         const size_t at = (router->at + i) % router->count;
         const uint64_t due_ms = earliest_ms(router, at);
         const uint64_t from_ms = due_ms > now_ms ? due_ms : now_ms;
-        if (from_ms < best_ms) {
+        if (from_ms < best_ms || (from_ms == best_ms && is_preferred(router, at, best))) {
             best_ms = from_ms;
             best = at;
         }
@@ -431,6 +442,9 @@ bool vxc_router_barred(struct vxc_router *router)
 
 void vxc_router_found(struct vxc_router *router)
 {
+    for (size_t i = router->given_count; !router->is_direct && i < router->count; i++) {
+        router->places[i].failures = 0; /* or the next search starts with the longest timeouts */
+    }
     router->places[router->at].failures = 0;
     router->places[router->at].due_ms = 0;
     router->search_began_ms = 0;

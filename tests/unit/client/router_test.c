@@ -1,6 +1,8 @@
 /* Where a client goes when a place fails, refuses, names another, or is learned. */
 #include "client/router.h"
 
+#include "base/order.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -320,6 +322,36 @@ static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state
     assert_string_equal(text, "");
 }
 
+/* Nine members drop the client's packets. Each election lasts for six seconds. */
+static void a_load_balancer_is_retried_between_unreachable_members(void **state)
+{
+    struct vxc_router r = make("h:10");
+    uint64_t now_ms = 1000;
+
+    (void)state;
+    learn(&r,
+          (const char *[]){"m:1", "m:2", "m:3", "m:4", "m:5", "m:6", "m:7", "m:8", "m:9", NULL});
+    for (int election = 0; election < 10; election++, now_ms += 60000) {
+        const uint64_t end_ms = now_ms + 6000;
+        unsigned tried = 0;
+
+        while (now_ms < end_ms) {
+            const uint64_t left_ms = now_ms;
+
+            vxc_router_refused(&r, now_ms, "");
+            while (vxc_router_is_learned(&r)) {
+                tried |= 1u << (port(&r)[0] - '1');
+                now_ms += vxc_router_connect_ms(&r, true);
+                vxc_router_failed(&r, now_ms, true);
+            }
+            now_ms = vxc_max_u64(now_ms, vxc_router_due_ms(&r));
+            assert_in_range(now_ms - left_ms, 0, 2 * VXC_CLIENT_CONNECT_MS);
+        }
+        assert_int_equal(tried, 0x1ff);
+        vxc_router_found(&r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +368,7 @@ int main(void)
         cmocka_unit_test(a_silent_place_comes_after_those_that_answer),
         cmocka_unit_test(members_are_learned_and_forgotten_and_the_present_place_kept),
         cmocka_unit_test(no_more_members_are_learned_than_there_is_room_for),
+        cmocka_unit_test(a_load_balancer_is_retried_between_unreachable_members),
         cmocka_unit_test(a_fixed_one_goes_only_where_it_was_told),
         cmocka_unit_test(only_a_given_endpoint_changes_the_cluster),
         cmocka_unit_test(a_primary_is_unreachable_only_while_a_follower_names_it),
