@@ -142,12 +142,12 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
         rv = take_census(d);
     }
     if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {
-        vxc_doctor_unknown(d, "server", "%s denies access; only this host was checked",
+        vxc_doctor_unknown(d, "server", "%s denies access; the cluster was not checked",
                            cli->endpoints);
     } else if (rv == 0 && !anybody_answers(d)) {
         const char *why = vxc_client_message(cli->client);
 
-        vxc_doctor_unknown(d, "server", "cannot reach %s (%s); only this host was checked",
+        vxc_doctor_unknown(d, "server", "cannot reach %s (%s); the cluster was not checked",
                            cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
     }
     return rv;

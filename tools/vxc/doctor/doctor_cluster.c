@@ -88,6 +88,8 @@ static void check_clock(struct vxc_doctor *d)
             vxc_doctor_well(d, "clocks", "no difference above %d s",
                             VXC_HEALTH_SKEW_NOTICE_MS / 1000);
         }
+    } else if (d->is_client) {
+        return;
     } else if (adjtimex(&kernel) >= 0 && (kernel.status & STA_UNSYNC) == 0) {
         vxc_doctor_well(d, "clock", "synchronized");
     } else {
