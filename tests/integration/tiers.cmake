@@ -163,6 +163,7 @@ vxc_script(protocol/hostile SOAK)
 foreach(group disk install sites wan)
     vxc_script(cluster/cluster_${group} ${scenarios})
 endforeach()
+vxc_script(cluster/load_balancer COST 90)
 vxc_script(cluster/cluster_tls SLOTS 4 ${scenarios}) # thousands of handshakes
 vxc_add_test(asan.integration.damage TIER full PRESET asan COST 60 COMMAND tests/integration/disk/damage.sh)
 vxc_script(disk/io_errors SOAK IO_ERRORS_STRIDE=1 UNSEEDED)

@@ -41,7 +41,7 @@ packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_jav
 packages_installation="g++ make mandoc systemd socat docker-compose python3-yaml $packages_image"
 # Releases before 0.3.0 link libraries that the current source does not.
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
-    haproxy libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
+    haproxy openssh-client dropbear-bin libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
 packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman systemd-container
     qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
 # Third-party Node.js packages include npm and conflict with Debian's.

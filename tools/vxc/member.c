@@ -289,7 +289,7 @@ static const char *trouble_of(const struct vxc_diagnosis *diagnosis, uint64_t id
 {
     for (size_t i = 0; i < diagnosis->node_count; i++) {
         if (diagnosis->nodes[i].id == id) {
-            return diagnosis->troubles[i];
+            return vxc_trouble_text(diagnosis, i);
         }
     }
     return "";
@@ -344,6 +344,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
 
 static int run_list(struct vxc_cli *cli)
 {
+    char why[VXC_ERROR_TEXT_MAX];
     struct vxc_members members;
     int rv = vxc_cli_client(cli);
 
@@ -353,7 +354,6 @@ static int run_list(struct vxc_cli *cli)
     rv = vxc_members_ask(cli, false, 0, &members);
     const bool primary = rv == VXC_OK;
     if (!primary) { /* better an old list than none */
-        char why[256];
         (void)snprintf(why, sizeof why, "%s", vxc_client_message(cli->client));
         if (!vxc_client_reached(cli->client) || vxc_members_ask(cli, true, 0, &members) != VXC_OK) {
             return vxc_cli_fail_code(cli, rv, why);
@@ -362,8 +362,8 @@ static int run_list(struct vxc_cli *cli)
     rv = show_list(cli, &members);
     if (rv == 0 && !primary) {
         rv = vxc_cli_fail(
-            cli, VXC_EXIT_UNREACHED,
-            "the cluster has no primary: this list comes from a follower and may be stale");
+            cli, VXC_EXIT_UNREACHED, "this list comes from a follower and may be stale: %s",
+            vxc_members_primary(&members) != NULL ? why : "the cluster has no primary");
     }
     return rv;
 }
@@ -376,7 +376,7 @@ const struct vxc_cli_command vxc_member_commands[] = {
                 "each member, and its site and replication lag if sites are in use. Followers have "
                 "the role \"backup\". The table format also shows any "
                 "problem of a member.\n"
-                "If there is no primary, prints the list of a follower and exits 3.",
+                "If no primary is reachable, prints the list of a follower and exits 3.",
      .example = "vxc member list",
      .run = run_list},
     {.name = "add",

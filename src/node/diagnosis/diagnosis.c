@@ -145,7 +145,9 @@ static const struct vxc_observation *find_node(const struct vxc_diagnosis *d, ui
     return NULL;
 }
 
-/* Every member responds to the primary, so its view counts. Followers see only connections. */
+/* Every member responds to the primary, so its view counts. Followers see only connections, which
+ * outlast a member that hangs. Without a primary, a failed poll therefore counts too, unless the
+ * observer has no route to the members. */
 bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
 {
     const struct vxc_status_member *member = vxc_status_member(d->topology.source, id);
@@ -154,10 +156,27 @@ bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
     if (member == NULL || (member->is_silent && d->topology.source->is_primary)) {
         return member != NULL;
     }
-    return (node == NULL || node->status == NULL) && (member->is_unreachable || !d->has_primary);
+    return (node == NULL || node->status == NULL) &&
+           (member->is_unreachable || (!d->has_primary && d->is_direct));
 }
 
-/* A primary has responded, or the observer's own node or a majority knows one. */
+bool vxc_diagnosis_is_not_polled(const struct vxc_diagnosis *d, const struct vxc_observation *node)
+{
+    return node->status == NULL && vxc_status_member(d->topology.source, node->id) != NULL &&
+           !vxc_diagnosis_is_lost(d, node->id);
+}
+
+/* A follower forgets a silent primary after an election timeout, so its report is recent. */
+static bool follows_unpolled_primary(const struct vxc_diagnosis *d, const struct vxc_status *status)
+{
+    const struct vxc_status_member *primary = vxc_status_member(status, status->primary_id);
+    const struct vxc_observation *node = find_node(d, status->primary_id);
+
+    return primary != NULL && !primary->is_unreachable && (node == NULL || node->status == NULL);
+}
+
+/* A primary has responded, a follower is connected to one, or the observer's own node or a majority
+ * knows one. */
 static bool has_primary(const struct vxc_diagnosis *d)
 {
     size_t witnesses = 0;
@@ -166,7 +185,8 @@ static bool has_primary(const struct vxc_diagnosis *d)
         if (n->status == NULL || n->status->epoch != d->topology.epoch) {
             continue;
         }
-        if (n->status->is_primary || (n->is_local && n->status->primary_id != 0)) {
+        if (n->status->is_primary || (n->is_local && n->status->primary_id != 0) ||
+            follows_unpolled_primary(d, n->status)) {
             return true;
         }
         witnesses += n->status->primary_id != 0;
@@ -178,6 +198,10 @@ static void gather_facts(struct vxc_diagnosis *d)
 {
     vxc_topology_observe(d->nodes, d->node_count, &d->topology);
     d->has_primary = has_primary(d);
+    d->is_direct = false;
+    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+        d->is_direct = d->is_direct || (n->status != NULL && !n->is_indirect);
+    }
     d->lost = d->lost_voters = 0;
     for (size_t i = 0; i < d->topology.members; i++) {
         const struct vxc_status_member *m = &d->topology.source->members[i];

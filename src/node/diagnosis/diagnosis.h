@@ -92,6 +92,7 @@ struct vxc_diagnosis {
     /* Output. */
     struct vxc_topology topology;
     bool has_primary;         /* even if the observer cannot reach it */
+    bool is_direct;           /* the observer reaches some member at its advertised address */
     size_t lost, lost_voters; /* members that are unreachable for the cluster */
     /* For each node, its findings in a few words. Released values must not be reworded. */
     char troubles[VXC_DIAGNOSIS_NODES_MAX][VXC_TROUBLE_SIZE];
@@ -112,6 +113,10 @@ const struct vxc_finding *vxc_diagnosis_find(const struct vxc_diagnosis *diagnos
 
 /* Whether the cluster, and not only the observer, has lost contact with the member. */
 bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *diagnosis, uint64_t id);
+
+/* Whether the node is a member that only the observer cannot reach. */
+bool vxc_diagnosis_is_not_polled(const struct vxc_diagnosis *diagnosis,
+                                 const struct vxc_observation *node);
 
 /* Whether two responses come from different clusters, or from two copies of one node. */
 bool vxc_statuses_are_split(const struct vxc_status *a, const struct vxc_status *b);

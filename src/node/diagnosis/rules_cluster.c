@@ -179,8 +179,8 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
 /* Its findings are unknown, so the cluster cannot count as healthy. */
 static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    return s->node->status == NULL && !vxc_diagnosis_is_lost(s->cluster, s->member->id) &&
-           SET(f->trouble, "no answer") && SET(f->cause, "unreachable from this host");
+    return vxc_diagnosis_is_not_polled(s->cluster, s->node) && SET(f->trouble, "no answer") &&
+           SET(f->cause, "unreachable from this host, but connected to the cluster");
 }
 
 static bool quorum_at_risk(const struct vxc_subject *s, struct vxc_finding *f)
@@ -327,7 +327,9 @@ const struct vxc_rule vxc_cluster_rules[] = {
      "unreachable", "restart it with the same options, or replace it if it is permanently lost",
      "vxc member list"},
     {"member_not_polled", "members", "members", VXC_WARNING, VXC_PER_MEMBER, 0, member_not_polled,
-     "status unavailable", "check the route to its address, and the credentials", "vxc status"},
+     "status unavailable",
+     "check the route to its address and the credentials, or list an endpoint for every member",
+     "vxc status"},
     {"quorum_at_risk", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, quorum_at_risk,
      "one more failure stops writes",
      "bring the unreachable voters back before you restart another", "vxc member list"},

@@ -11,6 +11,7 @@ struct vxc_observation {
     const struct vxc_status *status; /* NULL = no response */
     uint64_t age_ms;                 /* since the status was requested */
     bool is_local;                   /* the observer runs in this node */
+    bool is_indirect;                /* it has responded, but not at its advertised address */
     bool is_other_cluster;           /* the member's address leads to another cluster */
 };
 

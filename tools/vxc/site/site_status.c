@@ -135,7 +135,7 @@ static int warn(const struct vxc_diagnosis *d)
                          n->id, n->status->version);
         }
     }
-    return vxc_findings_warn(d, "primary sites");
+    return vxc_findings_warn(d, "primary sites member_not_polled");
 }
 
 static int report(struct vxc_cli *cli, const struct vxc_census *census)

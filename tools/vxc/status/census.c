@@ -35,6 +35,7 @@ static void merge_aliases(struct vxc_census *census)
             first->status = json_incref(row->status);
             first->parsed = row->parsed;
             first->requested_ms = first->sampled_ms = row->requested_ms;
+            first->is_indirect = row->is_indirect;
             first->client = row->client;
             row->parsed = NULL;
             row->client = NULL;

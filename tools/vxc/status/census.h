@@ -30,6 +30,7 @@ struct vxc_census_row {
     enum vxc_failure_cause cause; /* of that error */
     uint64_t requested_ms;        /* when the last request was sent */
     bool is_other_cluster;        /* the address of a member leads to a node of another cluster */
+    bool is_indirect;             /* the status did not come from the node's advertised address */
     uint64_t responses;           /* received from the node so far, hellos included */
     struct vxc_client *client;    /* owned; NULL = not connected */
     /* private */

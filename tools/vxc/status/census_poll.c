@@ -65,6 +65,22 @@ static void clear_status(struct vxc_census_row *row)
     row->parsed = NULL;
 }
 
+static bool advertises_other_address(const struct vxc_census_row *row)
+{
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(row->status, "members"), i, member)
+    {
+        const char *address = json_string_value(json_object_get(member, "address"));
+
+        if (address != NULL && vxc_census_number(member, "id") == row->parsed->node_id) {
+            return strcmp(address, row->address) != 0;
+        }
+    }
+    return false;
+}
+
 bool vxc_census_set_status(struct vxc_census_row *row, struct vxc_slice json)
 {
     clear_status(row);
@@ -75,6 +91,7 @@ bool vxc_census_set_status(struct vxc_census_row *row, struct vxc_slice json)
         return false;
     }
     vxc_status_parse(json, row->parsed);
+    row->is_indirect = advertises_other_address(row);
     row->sampled_ms = row->requested_ms;
     return true;
 }

@@ -24,6 +24,7 @@ void vxc_census_diagnose(const struct vxc_census *census, struct vxc_diagnosis *
                                                .address = row->address,
                                                .status = row->parsed,
                                                .age_ms = now_ms - row->sampled_ms,
+                                               .is_indirect = row->is_indirect,
                                                .is_other_cluster = row->is_other_cluster};
     }
     d->node_count = census->count;
@@ -42,6 +43,14 @@ struct vxc_finding_text vxc_finding_text(const struct vxc_finding *f)
                        strchr(f->members, ',') != NULL ? "s" : "", f->members, f->cause);
     }
     return line;
+}
+
+const char *vxc_trouble_text(const struct vxc_diagnosis *d, size_t node)
+{
+    return vxc_diagnosis_is_not_polled(d, &d->nodes[node]) &&
+                   strcmp(d->troubles[node], "no answer") == 0
+               ? "unreachable from this host"
+               : d->troubles[node];
 }
 
 json_t *vxc_findings_json(const struct vxc_diagnosis *d, enum vxc_severity min,
@@ -66,7 +75,8 @@ int vxc_findings_warn(const struct vxc_diagnosis *d, const char *checks)
     int status = 0;
 
     for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
-        if (checks == NULL || strstr(checks, f->rule->check) != NULL) {
+        if (checks == NULL || strstr(checks, f->rule->check) != NULL ||
+            strstr(checks, f->rule->name) != NULL) {
             vxc_cli_warn("%s\n  %s: %s", vxc_finding_text(f).text, f->advice, f->command);
         }
         status = (f->rule->flags & VXC_RULE_SPLIT) != 0 ? VXC_EXIT_INTEGRITY : status;

@@ -107,6 +107,18 @@ static void put_number(struct vxc_cli *cli, const json_t *status, const char *na
     }
 }
 
+/* The role of a node that has not responded, according to the others. */
+static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc_observation *node)
+{
+    if (!vxc_diagnosis_is_not_polled(d, node) || d->is_direct) {
+        return "unreachable";
+    }
+    if (node->id == d->topology.primary_id) {
+        return "primary";
+    }
+    return vxc_status_member(d->topology.source, node->id)->is_voter ? "backup" : "standby";
+}
+
 static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
                          const struct vxc_diagnosis *diagnosis)
 {
@@ -131,7 +143,7 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
             vxc_out_text(&cli->out, vxc_topology_site_of(&diagnosis->topology, row));
         }
         if (row->status == NULL) {
-            vxc_out_text(&cli->out, "unreachable");
+            vxc_out_text(&cli->out, reported_role(diagnosis, &diagnosis->nodes[i]));
         } else {
             put_text(cli, row->status, "role");
         }
@@ -141,7 +153,7 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
         put_number(cli, row->status, "digest_index");
         put_text(cli, row->status, "state_digest");
         put_text(cli, row->status, "version");
-        vxc_out_text(&cli->out, diagnosis->troubles[i]);
+        vxc_out_text(&cli->out, vxc_trouble_text(diagnosis, i));
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
@@ -285,7 +297,10 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
 static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census,
                             const struct checkpoint *c)
 {
+    size_t responses = 0;
+
     for (size_t i = 0; i < census->count; i++) {
+        responses += census->rows[i].status != NULL;
         if (census->rows[i].status == NULL) {
             vxc_cli_say(cli, "%s is unreachable; its digest was not compared",
                         census->rows[i].address);
@@ -310,7 +325,12 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census
             "; to find the corrupt member, see docs/operators/recovery.md, Corruption",
             c->index);
     }
-    vxc_cli_say(cli, "all digests are equal at index %" PRIu64, c->index);
+    if (responses == 1 && census->count > 1) {
+        vxc_cli_warn("only one member has responded, so no digests were compared; list an endpoint "
+                     "for every member");
+    } else {
+        vxc_cli_say(cli, "all digests are equal at index %" PRIu64, c->index);
+    }
     return VXC_EXIT_DONE;
 }
 

@@ -49,8 +49,9 @@ static bool record_status(const struct vxc_top_look *look, struct vxc_census_row
     if (h == NULL || m->status == NULL || m->status == h->now) {
         return false;
     }
-    if (vxc_census_number(m->status, "uptime_ms") < vxc_census_number(h->now, "uptime_ms")) {
-        forget_statuses(h); /* it was restarted, and counts from 0 */
+    if (vxc_census_number(m->status, "uptime_ms") < vxc_census_number(h->now, "uptime_ms") ||
+        m->parsed->node_id != vxc_census_number(h->now, "node_id")) {
+        forget_statuses(h); /* it has restarted, or a load balancer now leads to another node */
     }
     json_decref(h->before);
     h->before = h->now;
@@ -116,9 +117,11 @@ static struct vxc_census_row *find(struct vxc_census *census, uint64_t id, const
     return NULL;
 }
 
-/* A member that has moved is asked where it is now, unless it still answers at the old place. */
-static void meet(struct vxc_census *census, uint64_t id, const char *address)
+/* A member that has moved is polled at its new address, unless it still responds at the old one.
+ * A forwarded port is kept if no advertised address is known to be reachable. */
+static void meet(struct vxc_top_look *look, uint64_t id, const char *address)
 {
+    struct vxc_census *census = &look->census;
     struct vxc_census_row *m = find(census, id, address);
 
     if (m == NULL) {
@@ -129,7 +132,8 @@ static void meet(struct vxc_census *census, uint64_t id, const char *address)
         return;
     }
     m->id = id;
-    if (m->status == NULL && address[0] != '\0' && strcmp(m->address, address) != 0) {
+    if (m->status == NULL && address[0] != '\0' && strcmp(m->address, address) != 0 &&
+        (!m->is_indirect || look->diagnosis.is_direct)) {
         vxc_census_disconnect(m);
         (void)snprintf(m->address, sizeof m->address, "%s", address);
         (void)vxc_census_request(census, m);
@@ -161,7 +165,7 @@ static void settle(struct vxc_top_look *look)
     json_array_foreach(list, at, member)
     {
         const char *address = json_string_value(json_object_get(member, "address"));
-        meet(census, vxc_census_number(member, "id"), address == NULL ? "" : address);
+        meet(look, vxc_census_number(member, "id"), address == NULL ? "" : address);
     }
     for (size_t i = census->count; best != NULL && i > 0; i--) {
         if (was_removed(&census->rows[i - 1], best)) {
