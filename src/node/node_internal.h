@@ -233,8 +233,16 @@ int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
 /* Waits for the log writes of a killed predecessor. VXC_ECANCELED after vxc_node_stop(). */
 int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
 
+/* ---- data/unused.c ---- */
+
+/* Whether the locked directory provably never had a write or a second member, and is not the
+ * cluster that --cluster-id names. The storage must be closed. */
+bool vxc_node_is_unused(const struct vxc_node *node);
+
 /* ---- data/discard.c ---- */
 
+/* Makes an unused directory equivalent to an empty one. The storage must be closed. */
+int vxc_node_discard_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
 int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */

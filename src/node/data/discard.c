@@ -23,11 +23,13 @@ static int discard(const struct vxc_node *n, const char *name, struct vxc_error 
     vxc_identity_path(&n->identity, name, path);
     vxc_identity_path(&n->identity, "discarded", aside);
     vxc_image_remove_folder(aside);
-    if (rename(path, aside) != 0) {
+    (void)unlink(aside); /* either may remain after a crash */
+    if (rename(path, aside) != 0 && errno != ENOENT) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "cannot rename %s: %s", path,
                              strerror(errno));
     }
     vxc_image_remove_folder(aside);
+    (void)unlink(aside); /* if it is a file */
     return vxc_identity_flush(&n->identity, err);
 }
 
@@ -39,6 +41,27 @@ int vxc_node_discard_storage(struct vxc_node *n, struct vxc_error *err)
     rv = discard(n, "state", err); /* first: a log without a state is valid */
     rv = rv != 0 ? rv : discard(n, "log", err);
     return rv != 0 ? rv : vxc_node_open_storage(n, false, err);
+}
+
+int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
+{
+    /* After a crash, the next start continues as long as "alone" exists. */
+    static const char *const names[] = {"state", "log", "vote", "clock", "port", "node", "alone"};
+
+    vxc_identity_remove_endpoint(&n->identity);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const int rv = discard(n, names[i], err);
+
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    n->identity.node_id = n->identity.incarnation = n->identity.life = 0;
+    n->identity.fresh = true;
+    n->founding.founded_s = 0;
+    vxc_logger_event(&n->logger, VXC_LOGGED_UNUSED_CLUSTER_DISCARDED, "data=\"%s\"",
+                     n->options.data);
+    return 0;
 }
 
 /* ---- a corrupt state ---- */

@@ -101,6 +101,11 @@ static int check_pin_without_id(const struct vxc_founding *f, struct vxc_error *
 
 /* ---- the members ---- */
 
+bool vxc_founding_has_gained_peers(const struct vxc_founding *f)
+{
+    return f->founded_s != 0 && f->restored_index == 0 && !f->knows_peers && names_peers(f);
+}
+
 bool vxc_founding_must_discard(const struct vxc_founding *f)
 {
     const struct vxc_stored *s = &f->stored;

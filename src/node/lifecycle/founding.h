@@ -44,6 +44,10 @@ bool vxc_founding_pinned_id(const struct vxc_founding *f, uint8_t id[VXC_CLUSTER
 /* Whether `spec` lists founders, as opposed to addresses to join or nothing. */
 bool vxc_founding_lists_members(const struct vxc_founding *f);
 
+/* True if the node founded its cluster because its options named no peers, and now they do. It then
+ * starts as an empty node, provided that the cluster is unused. Does not need `stored`. */
+bool vxc_founding_has_gained_peers(const struct vxc_founding *f);
+
 /* True if the log and the state must be deleted first. A founder that has neither voted nor
  * received an entry has promised nothing. It drops its entry 1 when the operator corrects the list,
  * or changes to --join or --cluster-id. */

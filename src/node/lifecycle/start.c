@@ -149,7 +149,6 @@ static void read_history(struct vxc_node *n)
     vxc_identity_read_peers(&n->identity, peers, sizeof peers);
     n->founding.knows_peers = peers[0] != '\0';
     n->founding.founded_s = vxc_identity_read_alone(&n->identity);
-    n->founding.is_repairing = n->installer.phase == VXC_INSTALLER_REPAIRING;
 }
 
 static int decide_founding(struct vxc_node *n, struct vxc_error *err)
@@ -159,6 +158,7 @@ static int decide_founding(struct vxc_node *n, struct vxc_error *err)
     int rv = 0;
 
     read_history(n);
+    n->founding.is_repairing = n->installer.phase == VXC_INSTALLER_REPAIRING;
     if (vxc_founding_must_discard(f)) {
         rv = vxc_node_discard_storage(n, err);
     }
@@ -227,6 +227,14 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- opening ---- */
 
+static int discard_if_unused(struct vxc_node *n, struct vxc_error *err)
+{
+    read_history(n);
+    return vxc_founding_has_gained_peers(&n->founding) && vxc_node_is_unused(n)
+               ? vxc_node_discard_cluster(n, err)
+               : 0;
+}
+
 static int open_directory(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_identity_lock(n->options.data, &n->identity, err);
@@ -234,6 +242,7 @@ static int open_directory(struct vxc_node *n, struct vxc_error *err)
     atomic_store(&n->has_path, true);
     rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
     rv = rv != 0 ? rv : vxc_node_await_pending_writes(n, err);
+    rv = rv != 0 ? rv : discard_if_unused(n, err);
     return rv != 0 ? rv : vxc_node_identify(n, err);
 }
 

@@ -144,6 +144,7 @@ start a
 start b
 logs a 'listening on' && logs b 'listening on'
 id=$(cluster_id b)
+at b map put m k v # an unused cluster would be discarded
 start c --discover "$(list a b c)" --expect 3
 check 'an empty node between two clusters waits' logs c 'belong to different clusters'
 crash c

@@ -141,8 +141,9 @@ check 'so is one that was restored with other members' \
     rejected 2 'restored with the members 3,4,5, but --initial-cluster lists 1,2,3' 3 --initial-cluster "$three"
 wipe 3
 VERTX_CLUSTER_SECRET_FILE='' member_start 5
+eventually at 5 map put m k v
 member_stop 5
-check 'and one that was created alone' rejected 2 'run vxc member add' 5 --initial-cluster "$five"
+check 'and one that was created alone and has data' rejected 2 'run vxc member add' 5 --initial-cluster "$five"
 wipe 5
 
 # ---- a pinned cluster id ----

@@ -29,6 +29,7 @@
 #include "lib/port.h"
 #include "lib/test_clock.h"
 #include "node/node_internal.h"
+#include "vxc/client.h"
 #include "wire/frame.h"
 
 #define SECRET "0123456789abcdef, and some more"
@@ -1250,6 +1251,7 @@ static void options_that_contradict_the_data_are_refused(void **state)
 
 static void a_node_with_a_cluster_of_its_own_cannot_join(void **state)
 {
+    struct vxc_request add = vxc_request(VXC_CALL_COUNTER_ADD);
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
     char join[40];
@@ -1260,6 +1262,9 @@ static void a_node_with_a_cluster_of_its_own_cannot_join(void **state)
     m->options.data = m->data;
     m->options.on_log = drop_line;
     assert_int_equal(start(m, &err), 0);
+    add.name = vxc_text("c");
+    add.number = 1;
+    assert_int_equal(vxc_node_call(m->node, &add, NULL), 0); /* or it would be discarded */
     vxc_node_free(m->node);
     (void)snprintf(join, sizeof join, "127.0.0.1:%u", world.ports[2]);
     m->options.join = join;
