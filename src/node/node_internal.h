@@ -51,9 +51,10 @@ struct vxc_stop {
 struct vxc_start {
     struct vxc_error *err; /* of the caller */
     int code;
-    uint64_t deadline_ms; /* of the current state */
-    const char *missing;  /* the option whose address was last logged as missing */
-    uint64_t work;        /* of the state machine, when the replay last progressed */
+    uint64_t deadline_ms;  /* of the current state */
+    const char *missing;   /* the option whose address was last logged as missing */
+    uint64_t work;         /* of the state machine, when the replay last progressed */
+    unsigned locked_turns; /* in a row, in which lock.mdb was held during the replay */
     struct vxc_founding_plan plan;
 };
 

@@ -135,6 +135,8 @@ NO_EFFECT(void page_begin(const char *tls))
 NO_EFFECT(void page_end(void))
 NO_EFFECT(void notify_stop(struct notify *notify))
 NO_EFFECT(void notify_reload(void))
+NO_EFFECT(void notify_started(struct notify *notify))
+NO_EFFECT(void notify_failure(int errnum, const char *text))
 
 struct notify *notify_start(struct vxc_node *node)
 {

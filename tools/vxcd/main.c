@@ -17,6 +17,7 @@
 #include "node/data/identity.h"
 #include "vxc/node.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -79,6 +80,7 @@ static int fail(int code, const char *text)
     } else {
         say(STDERR_FILENO, "%svxcd: %s", vxc_logger_priority(VXC_LOG_ERROR), text);
     }
+    notify_failure(status == EXIT_CONFIGURATION ? EINVAL : ECANCELED, text);
     return status;
 }
 
@@ -201,11 +203,15 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     int rv = vxc_node_create_from_config(config, &node, err);
 
     page_begin(config->tls);
-    rv = rv != 0 ? rv : start(node, config, &admin, err);
+    if (rv == 0) {
+        signals_reload(node);
+        notify = notify_start(node);
+        rv = start(node, config, &admin, err);
+    }
     if (rv == 0) {
         signals_stop(node);
         describe(node, config);
-        notify = notify_start(node);
+        notify_started(notify);
         (void)vxc_node_run(node); /* started, and by nobody else */
         rv = vxc_node_ended(node, err);
     }

@@ -3,7 +3,10 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/say.h"
 #include "base/thread.h"
+#include "node/monitor/probe.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -20,22 +23,29 @@
 #include <unistd.h>
 
 enum {
-    LOOK_MS = 10000,     /* how old the line of `systemctl status` may be, without a watchdog */
+    START_POLL_MS = 50,  /* delay of READY=1 after a wait has begun */
+    LOOK_MS = 1000,      /* maximum age of the line of `systemctl status` */
     PATIENCE_S = 5,      /* for a manager that does not read; it has to hear READY=1 */
-    MESSAGE_MAX = 512,   /* of which the line is most */
-    WATCHDOG_MS_MIN = 2, /* half of it is a time, too */
+    LOG_FLUSH_MS = 1000, /* for a reader of stderr that is blocked */
+    STATUS_MAX = VXC_ERROR_TEXT_MAX + 256, /* bytes: a reason, the role and the address */
+    MESSAGE_MAX = STATUS_MAX + 64,         /* with the other assignments */
+    WATCHDOG_MS_MIN = 2,                   /* half of it is a time, too */
 };
 
 struct notify {
     struct vxc_node *node; /* borrowed */
     uint64_t pause_ms;     /* between two looks */
     bool is_watched;
-    char line[MESSAGE_MAX / 2]; /* the one that was told last; of the thread */
     pthread_t thread;
-    pthread_mutex_t lock;
+    pthread_mutex_t lock; /* guards the fields below, and orders the messages */
     pthread_cond_t changed;
-    bool stopping; /* under the lock */
+    char line[STATUS_MAX]; /* the last status sent */
+    bool is_started;
+    bool stopping;
 };
+
+static atomic_bool is_ready; /* READY=1 was sent */
+static atomic_bool is_quiet; /* failures to send are no longer logged */
 
 /* ---- the socket ---- */
 
@@ -93,7 +103,6 @@ static void log_failure(const char *socket, const char *why)
 /* False: nobody listens, or could be reached. */
 static bool tell(const char *message)
 {
-    static atomic_flag was_said = ATOMIC_FLAG_INIT; /* once is enough */
     const char *name = getenv("NOTIFY_SOCKET");
     int rv;
 
@@ -101,7 +110,7 @@ static bool tell(const char *message)
         return false;
     }
     rv = send_to(name, message);
-    if (rv != 0 && !atomic_flag_test_and_set(&was_said)) {
+    if (rv != 0 && !atomic_exchange(&is_quiet, true)) {
         log_failure(name, strerror(rv));
     }
     return rv == 0;
@@ -110,30 +119,97 @@ static bool tell(const char *message)
 /* ---- what is told ---- */
 
 /* Asks the loop, and waits until it answers. */
-static void describe(const struct notify *n, char line[MESSAGE_MAX / 2])
+static void describe(const struct notify *n, char line[STATUS_MAX])
 {
     struct vxc_node_stats stats = {.role = ""};
+    struct vxc_error why = {0};
+    const bool is_unready = vxc_node_ready(n->node, &why) == VXC_EBUSY;
 
     (void)vxc_node_stats(n->node, &stats, sizeof stats); /* fails only before a start */
-    (void)snprintf(line, MESSAGE_MAX / 2, "%s%s, node %" PRIu64 " of %" PRIu64 ", %.100s",
-                   stats.no_space ? "no space: writes are rejected; " : "", stats.role,
-                   stats.node_id, stats.members, vxc_node_address(n->node));
+    if (is_unready && stats.members == 0) {
+        (void)vxc_error_set(&why, VXC_EBUSY,
+                            "waiting to be added to its cluster (see vxc member add)");
+    } else if (is_unready && stats.primary_id == 0) {
+        (void)vxc_error_set(&why, VXC_EBUSY,
+                            "waiting for a primary: connected to %" PRIu64 " of %" PRIu64
+                            " other members",
+                            stats.peers_connected, stats.members - 1);
+    }
+    (void)snprintf(line, STATUS_MAX, "%s%s%s, node %" PRIu64 " of %" PRIu64 ", %.100s",
+                   is_unready ? why.text : "", is_unready ? "; " : "", stats.role, stats.node_id,
+                   stats.members, vxc_node_address(n->node));
 }
 
+/* With the lock. What could not be sent is sent by the next call. */
+static void report(struct notify *n, char line[STATUS_MAX], bool completes_start)
+{
+    const bool sends_ready = completes_start && !is_ready;
+    char message[MESSAGE_MAX];
+
+    vxc_say_tame(line); /* it may quote a peer, and a newline would begin another assignment */
+    if (strcmp(line, n->line) != 0 || sends_ready) {
+        (void)snprintf(message, sizeof message, "%sSTATUS=%s\n", sends_ready ? "READY=1\n" : "",
+                       line);
+        if (tell(message)) {
+            memcpy(n->line, line, strlen(line) + 1);
+            is_ready = is_ready || sends_ready;
+        }
+    }
+    if (is_ready && !n->is_watched) {
+        is_quiet = true; /* start-stop-daemon removes its socket after READY=1 */
+    }
+}
+
+/* With the lock, which it releases while it waits for the event loop. */
 static void look(struct notify *n)
 {
-    char message[MESSAGE_MAX];
-    char line[MESSAGE_MAX / 2];
-    bool is_new;
+    char line[STATUS_MAX];
+    bool completes_start = true;
 
-    describe(n, line);
-    is_new = strcmp(line, n->line) != 0;
-    if (is_new || n->is_watched) {
-        (void)snprintf(message, sizeof message, "%s%s%s%s", n->is_watched ? "WATCHDOG=1\n" : "",
-                       is_new ? "STATUS=" : "", is_new ? line : "", is_new ? "\n" : "");
-        (void)tell(message);
-        memcpy(n->line, line, sizeof line);
+    if (n->is_started) {
+        (void)pthread_mutex_unlock(&n->lock);
+        describe(n, line);
+        (void)pthread_mutex_lock(&n->lock);
+    } else {
+        completes_start = vxc_node_describe_start(n->node, line, sizeof line);
     }
+    if (!n->stopping) {
+        report(n, line, completes_start);
+    }
+    if (is_ready && n->is_watched) {
+        (void)tell("WATCHDOG=1\n");
+    }
+}
+
+void notify_started(struct notify *n)
+{
+    char line[STATUS_MAX];
+
+    if (n == NULL) {
+        is_ready = tell("READY=1\n"); /* without the thread; a watchdog will notice */
+        return;
+    }
+    describe(n, line);
+    (void)pthread_mutex_lock(&n->lock);
+    n->is_started = true;
+    report(n, line, true);
+    (void)pthread_mutex_unlock(&n->lock);
+}
+
+/* Without ERRNO, start-stop-daemon would wait for its timeout. */
+void notify_failure(int errnum, const char *text)
+{
+    char message[MESSAGE_MAX];
+
+    if (getenv("NOTIFY_SOCKET") == NULL) {
+        return;
+    }
+    (void)vxc_say_rest(STDERR_FILENO,
+                       LOG_FLUSH_MS); /* the init script prints the server log next */
+    (void)snprintf(message, sizeof message, "ERRNO=%d\nSTATUS=%s", errnum, text);
+    vxc_say_tame(strchr(message, '\n') + 1);
+    is_quiet = true; /* the error stays the last line */
+    (void)tell(message);
 }
 
 void notify_reload(void)
@@ -144,36 +220,27 @@ void notify_reload(void)
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* every kernel has it */
     (void)snprintf(message, sizeof message, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64 "\n",
                    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
-    if (tell(message)) {
+    if (is_ready && tell(message)) {
         (void)tell("READY=1\n");
     }
 }
 
 /* ---- the thread ---- */
 
-/* Returns true if the thread was stopped meanwhile. */
-static bool wait_until(struct notify *n, uint64_t deadline_ms)
-{
-    bool is_in_time = true;
-    bool stopping;
-
-    (void)pthread_mutex_lock(&n->lock);
-    while (!n->stopping && is_in_time) {
-        is_in_time = vxc_thread_wait(&n->changed, &n->lock, deadline_ms);
-    }
-    stopping = n->stopping;
-    (void)pthread_mutex_unlock(&n->lock);
-    return stopping;
-}
-
 static void *run(void *data)
 {
     struct notify *n = data;
 
     (void)pthread_setname_np(pthread_self(), "vxcd-notify"); /* for people who look at threads */
-    while (!wait_until(n, vxc_clock_now_ms() + n->pause_ms)) {
-        look(n);
+    (void)pthread_mutex_lock(&n->lock);
+    while (!n->stopping) {
+        const uint64_t pause_ms = is_ready || n->is_started ? n->pause_ms : START_POLL_MS;
+
+        if (!vxc_thread_wait(&n->changed, &n->lock, vxc_clock_now_ms() + pause_ms)) {
+            look(n);
+        }
     }
+    (void)pthread_mutex_unlock(&n->lock);
     return NULL;
 }
 
@@ -198,22 +265,14 @@ static uint64_t watchdog_ms(void)
 struct notify *notify_start(struct vxc_node *node)
 {
     const uint64_t watched_ms = watchdog_ms();
-    char message[MESSAGE_MAX];
-    struct notify *n = vxc_calloc(1, sizeof *n);
+    struct notify *n = getenv("NOTIFY_SOCKET") != NULL ? vxc_calloc(1, sizeof *n) : NULL;
 
     if (n == NULL) {
-        (void)tell("READY=1\n"); /* without memory for more; a watchdog will notice */
         return NULL;
     }
     n->node = node;
     n->is_watched = watched_ms != 0;
-    n->pause_ms = n->is_watched ? watched_ms / 2 : LOOK_MS;
-    describe(n, n->line); /* nobody drives the node yet: it is this thread's */
-    (void)snprintf(message, sizeof message, "READY=1\nSTATUS=%s\n", n->line);
-    if (!tell(message)) {
-        vxc_free(n);
-        return NULL;
-    }
+    n->pause_ms = n->is_watched ? vxc_min_u64(watched_ms / 2, LOOK_MS) : LOOK_MS;
     /* Neither can fail on Linux for a valid argument. */
     (void)pthread_cond_init(&n->changed, NULL);
     (void)pthread_mutex_init(&n->lock, NULL);
@@ -230,8 +289,10 @@ void notify_stop(struct notify *n)
     if (n == NULL) {
         return;
     }
-    (void)tell("STOPPING=1\nSTATUS=stopping: writing the state to disk\n");
     (void)pthread_mutex_lock(&n->lock);
+    if (n->is_started) {
+        (void)tell("STOPPING=1\nSTATUS=stopping: writing the state to disk\n");
+    }
     n->stopping = true;
     (void)pthread_cond_signal(&n->changed);
     (void)pthread_mutex_unlock(&n->lock);

@@ -1,9 +1,11 @@
-/* What the service manager (systemd) hears of a node: that it is ready, that it goes on, that it
- * stops. Without one, nothing happens.
+/* Reports the node's state to the service manager, with the protocol of sd_notify(3). Without
+ * NOTIFY_SOCKET, nothing happens.
  *
- * It is the protocol of sd_notify(3): datagrams to the socket that NOTIFY_SOCKET names. The
- * watchdog is fed when the node's loop has answered, and by nothing else: a loop that hangs has the
- * process ended and started again. */
+ * READY=1 completes the start job. It is sent when the node has started, or as soon as it waits for
+ * something external, which may itself depend on that job. Local errors before that fail the job.
+ *
+ * A started node notifies the watchdog only when its event loop responds. A starting node always
+ * does, because the recovery of a large state blocks the loop. */
 #ifndef VXC_TOOLS_VXCD_NOTIFY_H
 #define VXC_TOOLS_VXCD_NOTIFY_H
 
@@ -11,10 +13,16 @@
 
 struct notify;
 
-struct notify *notify_start(struct vxc_node *node); /* the node is ready; NULL = nobody listens */
-void notify_stop(struct notify *notify);            /* before the node is freed; NULL is fine */
+/* Before the node starts. May return NULL, which the other functions accept. */
+struct notify *notify_start(struct vxc_node *node);
+/* After the node has started, and before it runs. */
+void notify_started(struct notify *notify);
+/* Before the node is freed. */
+void notify_stop(struct notify *notify);
 
-/* The node looks at its files anew (SIGHUP). Any thread. */
+/* The configuration was reloaded (SIGHUP). Any thread. */
 void notify_reload(void);
+/* The process exits because of this error. */
+void notify_failure(int errnum, const char *text);
 
 #endif

@@ -25,6 +25,7 @@ static const int awaited[] = {SIGTERM, SIGINT, SIGPWR, SIGHUP, SIGUSR1, SIGUSR2}
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /* under the lock: */
 static struct vxc_logger logger;
+static struct vxc_node *created; /* starting or running */
 static struct vxc_node *running;
 static bool started;        /* there was one */
 static uint64_t stopped_ms; /* when it was last asked to stop; 0 = never */
@@ -64,13 +65,14 @@ static void end_start(int number)
 
 static void on_signal(int number)
 {
-    if (number == SIGHUP && running != NULL) {
-        const bool has_tls = vxc_node_reload(running);
+    if (number == SIGHUP && created != NULL) {
+        const bool has_tls = vxc_node_reload(created);
 
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGHUP; reloading %s",
                          has_tls ? "the configuration and the TLS files" : "the configuration");
         reload_options(&logger);
-    } else if (number == SIGUSR1 && running != NULL) {
+        notify_reload();
+    } else if (number == SIGUSR1 && created != NULL) {
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGUSR1; the log level is %s",
                          reload_switch_debug() ? "debug until the next SIGUSR1"
                                                : "back to its configured value");
@@ -85,9 +87,6 @@ static void on_signal(int number)
         }
     } else if (!started) {
         end_start(number);
-    }
-    if (number == SIGHUP && running != NULL) {
-        notify_reload();
     }
 }
 
@@ -130,6 +129,13 @@ void signals_log_as(const struct vxc_config *options)
     (void)pthread_mutex_unlock(&lock);
 }
 
+void signals_reload(struct vxc_node *node)
+{
+    (void)pthread_mutex_lock(&lock);
+    created = node;
+    (void)pthread_mutex_unlock(&lock);
+}
+
 void signals_stop(struct vxc_node *node)
 {
     struct vxc_node_stats stats;
@@ -139,7 +145,7 @@ void signals_stop(struct vxc_node *node)
     if (has_id) { /* with --discover it was not known before the start */
         logger.node_id = stats.node_id;
     }
-    running = node;
+    created = running = node;
     started = true;
     (void)pthread_mutex_unlock(&lock);
 }

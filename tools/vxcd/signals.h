@@ -22,6 +22,9 @@ int signals_wait(void);
 /* Whose log tells of them. */
 void signals_log_as(const struct vxc_config *options);
 
+/* Enables SIGHUP and SIGUSR1 for a node that is about to start, until signals_stop(NULL). */
+void signals_reload(struct vxc_node *node);
+
 /* Sets the node that signals stop. NULL: none, because it is ending already. */
 void signals_stop(struct vxc_node *node);
 

@@ -84,6 +84,7 @@ static bool on_pending_write(void *data, const char *name, bool report)
     struct vxc_node *n = data;
 
     if (report) {
+        vxc_probe_set_wait(&n->probe, "an earlier process to finish writing log/", name);
         vxc_logger_event(&n->logger, VXC_LOGGED_LOG_WRITE_AWAITED,
                          "file=\"%s/log/%s\" why=\"an earlier process can still write to it\"",
                          n->identity.path, name);

@@ -60,6 +60,7 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
     }
     if (n->start.missing != option) {
         n->start.missing = option;
+        vxc_probe_set_wait(&n->probe, "a network interface with the address ", host);
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_AWAITED,
                          "option=%s address=%s timeout_ms=%" PRIu64, option, host,
                          n->start.deadline_ms - now_ms);

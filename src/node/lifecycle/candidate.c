@@ -173,6 +173,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     find_own_address(c, answers, count);
     c->formation.is_listening = vxc_clock_ms(c->node->clock) < c->began_ms + c->listen_ms;
     if (vxc_formation_decide(&c->formation, answers, count) == VXC_FORMATION_WAIT) {
+        vxc_probe_set_wait(&c->node->probe, "discovery: ", c->formation.reason);
         log_reason(c, vxc_clock_ms(c->node->clock));
     } else {
         (void)save(c, &c->failure); /* the turn checks it */
@@ -220,6 +221,7 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
         find_own_address(c, NULL, 0);
     }
     vxc_node_enter(n, VXC_STATE_DISCOVERING);
+    vxc_probe_set_wait(&n->probe, "discovery: resolving and contacting ", n->options.discover);
     return 0;
 }
 

@@ -18,6 +18,7 @@ void vxc_node_enter(struct vxc_node *n, enum vxc_state state)
 {
     vxc_check(vxc_state_may_enter(n->state, state));
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_ENTERED, "state=%s", vxc_state_name(state));
+    vxc_probe_set_wait(&n->probe, NULL, NULL);
     n->state = state;
 }
 

@@ -16,7 +16,8 @@
 
 enum {
     REPLAY_POLL_MS = 10,
-    REPLAY_FULL_MS = 2000, /* on a full disk without progress; covers several retries */
+    REPLAY_LOCKED_TURNS = 100, /* of REPLAY_POLL_MS; a running reader holds lock.mdb briefly */
+    REPLAY_FULL_MS = 2000,     /* on a full disk without progress; covers several retries */
 };
 
 static bool is_stop_requested(const struct vxc_node *n)
@@ -58,7 +59,12 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
         n->recovered_index = vxc_fsm_applied_index(n->fsm);
         return serve(n, err);
     }
-    if (is_stop_requested(n) && vxc_store_lock_holder(n->store) != 0) {
+    n->start.locked_turns = vxc_store_lock_holder(n->store) != 0 ? n->start.locked_turns + 1 : 0;
+    vxc_probe_set_wait(&n->probe,
+                       n->start.locked_turns >= REPLAY_LOCKED_TURNS ? "another process to release "
+                                                                    : NULL,
+                       "state/lock.mdb");
+    if (is_stop_requested(n) && n->start.locked_turns != 0) {
         return vxc_error_set(err, VXC_ECANCELED,
                              "%s/state: stopped while another process holds lock.mdb",
                              n->options.data);

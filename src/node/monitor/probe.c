@@ -4,6 +4,8 @@
 #include "node/monitor/metrics_limits.h"
 #include "node/node_internal.h"
 
+#include <stdio.h>
+
 /* Bytes; several times a usual status. Reserved first, because the writer drops what it has no
  * memory for. */
 enum { STATUS_RESERVE = 32 * 1024 };
@@ -92,6 +94,28 @@ void vxc_probe_set_driver(struct vxc_probe *p)
     p->driver = pthread_self();
     p->has_driver = true;
     (void)pthread_mutex_unlock(&p->lock);
+}
+
+void vxc_probe_set_wait(struct vxc_probe *p, const char *what, const char *detail)
+{
+    (void)pthread_mutex_lock(&p->lock);
+    if (what == NULL || snprintf(p->wait, sizeof p->wait, "%s%s", what, detail) < 0) {
+        p->wait[0] = '\0';
+    }
+    (void)pthread_mutex_unlock(&p->lock);
+}
+
+bool vxc_node_describe_start(struct vxc_node *n, char *text, size_t size)
+{
+    struct vxc_probe *p = &n->probe;
+    bool waits;
+
+    (void)pthread_mutex_lock(&p->lock);
+    waits = p->wait[0] != '\0';
+    (void)snprintf(text, size, waits ? "waiting for %s" : "starting: %s",
+                   waits ? p->wait : vxc_state_name(n->state));
+    (void)pthread_mutex_unlock(&p->lock);
+    return waits;
 }
 
 void vxc_probe_init(struct vxc_probe *p, struct vxc_node *node)

@@ -29,8 +29,9 @@ struct vxc_probe {
     pthread_t driver; /* the last thread that started, ran or dispatched the node */
     bool building;    /* that thread is building a status for itself */
     uint64_t fresh_until_ms;
-    double delay_s;           /* from the last request to its answer */
-    struct vxc_buffer status; /* of the last answer; empty = out of memory */
+    double delay_s;                /* from the last request to its answer */
+    struct vxc_buffer status;      /* of the last answer; empty = out of memory */
+    char wait[VXC_ERROR_TEXT_MAX]; /* see vxc_probe_set_wait() */
 };
 
 void vxc_probe_init(struct vxc_probe *probe, struct vxc_node *node);
@@ -38,6 +39,13 @@ void vxc_probe_deinit(struct vxc_probe *probe);
 
 /* The calling thread drives the started node from now on. */
 void vxc_probe_set_driver(struct vxc_probe *probe);
+
+/* Records what the start waits for, in two parts; `what` NULL = nothing. Every unbounded wait for
+ * something external must call this, or it blocks the service manager's start job. The next state
+ * clears it. */
+void vxc_probe_set_wait(struct vxc_probe *probe, const char *what, const char *detail);
+/* Describes a starting node, and returns whether it is in such a wait. Any thread. */
+bool vxc_node_describe_start(struct vxc_node *node, char *text, size_t size);
 
 /* Replaces the contents of *status with the status as JSON. *delay_s is how long the loop took to
  * answer. VXC_ETIMEOUT: the loop hangs; VXC_ECLOSED: the node has stopped; VXC_EINVAL: it was not

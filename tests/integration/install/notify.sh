@@ -14,7 +14,7 @@ manager.bind("\0" + name[1:] if name.startswith("@") else name)
 with open(path, "ab", buffering=0) as out:
     out.write(b"bound\n")
     while True:
-        out.write(manager.recv(4096) + b"--\n")
+        out.write(manager.recv(4096).rstrip() + b"\n--\n")
 END
 
 # listen NAME: a manager hears what comes to this socket, and puts it into $heard.
@@ -78,6 +78,74 @@ check 'and is ready again' wait_until "$hang_seconds" more_than 1 'READY=1$'
 node_stop
 wait_until "$hang_seconds" more_than 0 'STOPPING=1$'
 equal 'a stop is told' 1 "$(count 'STOPPING=1$')"
+
+# ---- a start that waits for something external ----
+
+mapfile -t ports < <(free_ports 2)
+first=127.0.0.1:${ports[0]} second=127.0.0.1:${ports[1]}
+
+launch() { # NAME OPTION…: with a new manager, and without waiting
+    listen "$work/manager-$managers"
+    vxcd --data "$work/$1" --port "${ports[0]}" "${@:2}" >"$work/$1.log" 2>&1 &
+    node=$!
+}
+
+has_status() {
+    grep '^STATUS=' "$heard" | tail -n 1 | grep -q "^STATUS=$1"
+}
+
+reports() { # PATTERN: the start job has completed, and this is the current status
+    wait_until "$hang_seconds" has_status "$1" && more_than 0 'READY=1$' && return
+    grep '^STATUS=' "$heard"
+    return 1
+}
+
+fails_start() { # PATTERN OPTION…
+    local node
+    launch "${@:2}"
+    ! wait "$node" && wait_until "$hang_seconds" has_status ".*$1" && more_than 0 ERRNO= && ! more_than 0 READY=
+}
+
+discover=(--discover "$first,$second" --expect 2)
+launch founder "${discover[@]}"
+check 'discovery completes the start job' reports "waiting for discovery: found 1 of 2 nodes; $second"
+check 'a waiting node notifies the watchdog' wait_until "$hang_seconds" more_than 3 'WATCHDOG=1$'
+kill -HUP "$node"
+check 'and reloads' wait_until "$hang_seconds" more_than 1 'READY=1$'
+check 'a locked directory fails the start job' fails_start 'in use by another node' founder "${discover[@]}"
+check 'so does a port in use' fails_start 'in use' other "${discover[@]}"
+check 'and a missing secret' fails_start missing other "${discover[@]}" --secret-file "$work/missing"
+node_stop
+equal 'a waiting node stops' 0 "$node_status"
+
+launch founder "${discover[@]}"
+NOTIFY_SOCKET='' vxcd --data "$work/peer" --port "${ports[1]}" "${discover[@]}" >"$work/peer.log" 2>&1 &
+peer=$!
+check 'the status follows the formation' reports '[a-z]*, node [12] of 2'
+kill -9 "$peer"
+wait "$peer" 2>/dev/null
+check 'and the loss of the quorum' reports 'waiting for a primary: connected to 0 of 1 other'
+node_stop
+
+launch joiner --node-id 3 --join "$second"
+check '--join names its wait' reports 'waiting to be added'
+node_stop
+
+# Like a pending write of a killed process, this locks a segment.
+coproc locker {
+    python3 -c 'import fcntl, sys
+segment = open(sys.argv[1])
+fcntl.lockf(segment, fcntl.LOCK_SH)
+print(flush=True)
+input()' "$work"/data/log/*.log
+}
+read -r <&"${locker[0]}"
+launch data
+check 'so does a wait that blocks the event loop' reports 'waiting for an earlier process'
+check 'with watchdog notifications' wait_until "$hang_seconds" more_than 3 'WATCHDOG=1$'
+echo >&"${locker[1]}"
+check 'the node serves afterwards' reports 'primary, node 1 of 1'
+node_stop
 
 # ---- other surroundings ----
 

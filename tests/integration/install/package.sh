@@ -85,6 +85,9 @@ eventually() {
     done
     return 1
 }
+configure_discovery() {
+    printf 'discover = 127.0.0.1:7400,127.0.0.1:7410\nexpect = 2\n' >>/etc/vertx-cluster/vxcd.conf
+}
 ip link set lo up
 END
 
@@ -124,15 +127,16 @@ check 'with a wrong option it says which, and where' \
 sed -i '$d' /etc/vertx-cluster/vxcd.conf
 check 'started again' service vertx-cluster start
 printf 'host = 10.0.0.1\ni-accept-plaintext-on = 10.0.0.1\n' >>/etc/vertx-cluster/vxcd.conf
-(eventually grep -q address_awaited /var/log/vertx-cluster/vxcd.log && ip address add 10.0.0.1/32 dev lo) &
-check 'the init script survives a late address' service vertx-cluster restart
-wait
+check 'the init script does not wait for a late address' service vertx-cluster restart
+ip address add 10.0.0.1/32 dev lo
+check 'the node starts when it is assigned' eventually grep -q 'listening on 10.0.0.1' /var/log/vertx-cluster/vxcd.log
 sed -i '/^host =/d;/^i-accept/d' /etc/vertx-cluster/vxcd.conf
 check 'removed' apt-get remove -y vertx-cluster
 check 'nothing runs any more' not pgrep -x vxcd
 check 'the data stay' test -d /var/lib/vertx-cluster/state
 check 'installed again' apt-get install -y /packages/*.deb
 check 'with the same data' says red user 'vxc map get fruit apple'
+check 'the log has no failed notification' not grep manager_not_told /var/log/vertx-cluster/vxcd.log
 check 'purged' apt-get purge -y vertx-cluster libvxc1 libvxc-dev vertx-cluster-doc
 left >/tmp/after
 check 'nothing is left' diff /tmp/before /tmp/after
@@ -143,6 +147,9 @@ check 'where policy-rc.d forbids a start, that is told' \
 check 'and followed' not pgrep -x vxcd
 check 'vxc says how to start it' says 'service vertx-cluster start' user 'vxc status'
 rm /usr/sbin/policy-rc.d
+configure_discovery
+check 'the init script does not wait for discovery' service vertx-cluster start
+check 'nor does dpkg' dpkg -i /packages/vertx-cluster_*.deb
 check 'purged again' apt-get purge -y vertx-cluster libvxc1 libvxc-dev vertx-cluster-doc
 echo finished
 END
@@ -192,6 +199,7 @@ check 'it starts while a directory of ReadWritePaths is missing' systemctl resta
 check 'the suggested backup line works' eventually sh -c 'ls /var/lib/vertx-cluster-backups/*.snap'
 printf 'host = 10.0.0.1\ni-accept-plaintext-on = 10.0.0.1\n' >>/etc/vertx-cluster/vxcd.conf
 check 'it does not start without its address' not systemctl restart vertx-cluster
+check 'and its status says so' eventually says 'no network interface has this address' property StatusText
 ip link add net0 type veth peer name net1 && ip link set net0 up && ip address add 10.0.0.1/24 dev net0
 check 'it starts when the address is assigned' eventually systemctl is-active vertx-cluster
 sed -i 's/= 10.0.0.1$/= 0.0.0.0/' /etc/vertx-cluster/vxcd.conf
@@ -204,6 +212,25 @@ check 'purged' apt-get purge -y vertx-cluster
 check 'without its data' not test -e /var/lib/vertx-cluster
 check 'but with its backups' sh -c 'ls /var/lib/vertx-cluster-backups/*.snap'
 check 'and its account' not getent passwd vertx-cluster
+
+check 'installed as the first machine of a cluster' apt-get install -y /packages/*.deb
+printf '[Service]\nWatchdogSec=2s\n' >/etc/systemd/system/vertx-cluster.service.d/test.conf
+systemctl daemon-reload
+configure_discovery
+check 'the restart does not wait for the other machine' systemctl restart vertx-cluster
+check 'nor does dpkg' dpkg -i /packages/vertx-cluster_*.deb
+check 'the status names it' eventually says 'found 1 of 2 nodes; 127.0.0.1:7410' property StatusText
+waiting=$(property MainPID)
+check 'a waiting node reloads' systemctl reload vertx-cluster
+sleep 3 # longer than WatchdogSec
+check 'the watchdog does not kill it' test "$(property MainPID)" = "$waiting"
+check 'it stops' systemctl stop vertx-cluster
+check 'without a failure' says success property Result
+check 'and starts' systemctl start vertx-cluster
+vxcd --config /etc/vertx-cluster/vxcd.conf --data /tmp/second --port 7410 --admin 127.0.0.1:7412 >/tmp/second.log 2>&1 &
+check 'the second machine completes the cluster' eventually vxc map put fruit plum blue
+check 'and the status follows' eventually says 'node 1 of 2' property StatusText
+kill $!
 echo finished
 systemctl poweroff
 END

@@ -245,7 +245,7 @@ restore() {
     for id in 1 4 5; do # the other nodes get the same id
         [[ $1 == *$id* ]] || sed -i "s/^cluster-id.*/$(grep ^cluster-id "$work/machine1/$CONF")/" "$work/machine$id/$CONF"
     done
-    says 'systemctl start --no-block vertx-cluster'
+    says 'systemctl start vertx-cluster'
     for id in 1 4 5; do
         (at "$id" 'exec vxcd --config $CONF' exec) >>"$work/machine$id/log" 2>&1 &
         pids[id]=$!
