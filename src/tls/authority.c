@@ -199,6 +199,19 @@ static bool set_serial(X509 *certificate)
     return set;
 }
 
+static bool set_subject(X509 *certificate, const char *subject)
+{
+    X509_NAME *name = X509_NAME_new();
+    const bool is_set =
+        name != NULL &&
+        X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const unsigned char *)subject, -1,
+                                   -1, 0) == 1 &&
+        X509_set_subject_name(certificate, name) == 1;
+
+    X509_NAME_free(name);
+    return is_set;
+}
+
 /* All but extensions and signature. */
 static X509 *begin_certificate(const char *subject, EVP_PKEY *key, time_t now, unsigned days)
 {
@@ -208,9 +221,7 @@ static X509 *begin_certificate(const char *subject, EVP_PKEY *key, time_t now, u
         set_serial(certificate) &&
         X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S) != NULL &&
         X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, &now) != NULL &&
-        X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_UTF8,
-                                   (const unsigned char *)subject, -1, -1, 0) == 1 &&
-        X509_set_pubkey(certificate, key) == 1) {
+        set_subject(certificate, subject) && X509_set_pubkey(certificate, key) == 1) {
         return certificate;
     }
     X509_free(certificate);

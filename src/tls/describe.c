@@ -17,11 +17,9 @@ static bool describe(const char *file, X509 *certificate, struct vxc_tls_certifi
     vxc_tls_names(certificate, one->names, sizeof one->names);
     if (one->names[0] == '\0') {
         one->is_authority = X509_check_ca(certificate) != 0;
-        (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                        one->names, sizeof one->names);
+        vxc_tls_common_name(X509_get_subject_name(certificate), one->names, sizeof one->names);
     }
-    (void)X509_NAME_get_text_by_NID(X509_get_issuer_name(certificate), NID_commonName, one->issuer,
-                                    sizeof one->issuer);
+    vxc_tls_common_name(X509_get_issuer_name(certificate), one->issuer, sizeof one->issuer);
     return vxc_tls_fingerprint(certificate, one->fingerprint) &&
            vxc_tls_key_fingerprint(certificate, one->key);
 }

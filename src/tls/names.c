@@ -36,11 +36,23 @@ void vxc_tls_names(const X509 *certificate, char *text, size_t size)
     GENERAL_NAMES_free(names);
 }
 
+void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size)
+{
+    const int index = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
+
+    text[0] = '\0';
+    if (index >= 0) {
+        const ASN1_STRING *value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index));
+
+        (void)snprintf(text, size, "%.*s", ASN1_STRING_length(value),
+                       (const char *)ASN1_STRING_get0_data(value));
+    }
+}
+
 void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE])
 {
-    if (X509_NAME_get_text_by_NID(name, NID_commonName, text, VXC_TLS_LABEL_SIZE) <= 0 ||
-        text[0] == '\0') {
-        text[0] = '\0';
+    vxc_tls_common_name(name, text, VXC_TLS_LABEL_SIZE);
+    if (text[0] == '\0') {
         (void)X509_NAME_oneline(name, text, VXC_TLS_LABEL_SIZE);
     }
     if (text[0] == '\0') {

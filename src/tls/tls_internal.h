@@ -100,6 +100,8 @@ void vxc_tls_names(const X509 *certificate, char *text, size_t size);
 bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
 /* The same of its public key (the DER SubjectPublicKeyInfo). */
 bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
+/* The first common name, truncated to fit; "" = there is none. */
+void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size);
 /* What a message calls a certificate: its names, or else its subject. Printable ASCII. */
 void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE]);
 void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE]);
