@@ -5,11 +5,12 @@
 #include <openssl/err.h>
 #include <stdio.h>
 
+#define EXTERNAL_GROUPS VXC_TLS_GROUPS ":P-384:P-521:X448"
+
 /* Third-party clients may be restricted to groups or a cipher that our own never need. */
 struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
 {
-    char groups[] =
-        VXC_TLS_GROUPS ":P-384:P-521:X448"; /* the macro that takes them drops a const */
+    char groups[] = EXTERNAL_GROUPS; /* the macro that takes them drops a const */
     SSL *ssl = SSL_new(context->ssl);
 
     if (ssl != NULL &&
@@ -69,40 +70,12 @@ void vxc_tls_external_shutdown(struct ssl_st *ssl)
     ERR_clear_error();
 }
 
-static bool expect_host(SSL *ssl, const char *host)
+int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *err)
 {
-    char name[256]; /* OpenSSL's macro for the server name drops const */
+    char groups[] = EXTERNAL_GROUPS;
 
-    (void)snprintf(name, sizeof name, "%s", host);
-    return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1 ||
-           (SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, name) == 1);
-}
-
-int vxc_tls_external_create_client(const char *ca_file, const char *host, struct ssl_st **ssl,
-                                   struct vxc_error *err)
-{
-    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    int rv = 0;
-
-    if (context == NULL || SSL_CTX_load_verify_file(context, ca_file) != 1) {
-        rv = vxc_error_set(err, VXC_EINVAL, "cannot load the CA certificate %s", ca_file);
-    } else {
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-        (void)SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION); /* a known version */
-        *ssl = SSL_new(context);
-        if (*ssl == NULL || !expect_host(*ssl, host)) {
-            SSL_free(*ssl);
-            rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
-        }
-    }
-    SSL_CTX_free(context);
-    ERR_clear_error();
-    return rv;
-}
-
-const char *vxc_tls_external_distrust(const struct ssl_st *ssl)
-{
-    const long verdict = SSL_get_verify_result(ssl);
-
-    return verdict == X509_V_OK ? NULL : X509_verify_cert_error_string(verdict);
+    return SSL_CTX_set_min_proto_version(context->ssl, TLS1_2_VERSION) == 1 &&
+                   SSL_CTX_set1_groups_list(context->ssl, groups) == 1
+               ? 0
+               : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_reason());
 }

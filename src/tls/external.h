@@ -1,4 +1,5 @@
-/* A TLS connection whose I/O another library performs: vxcd's admin port, and vxc cert provision.
+/* TLS with third parties: the clients of vxcd's admin port, whose I/O another library performs, and
+ * the Kubernetes API server.
  *
  * A server's handshake succeeds with any client certificate, or none. The caller verifies it
  * whenever it needs it, so that a change of ca.crt also applies to open connections. */
@@ -30,11 +31,8 @@ bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct
 /* Sends close_notify if the connection is intact and can take it without blocking. */
 void vxc_tls_external_shutdown(struct ssl_st *ssl);
 
-/* A client's SSL object for a server that is not a node, and must have a certificate for `host` (a
- * name or an address) from the CA in `ca_file`. The caller owns it. VXC_EINVAL, VXC_ENOMEM. */
-int vxc_tls_external_create_client(const char *ca_file, const char *host, struct ssl_st **ssl,
-                                   struct vxc_error *err);
-/* Why its handshake rejected the server's certificate; NULL = it did not. */
-const char *vxc_tls_external_distrust(const struct ssl_st *ssl);
+/* Lets a new client context also negotiate TLS 1.2 and more groups. The rules of trust stay the
+ * same. VXC_ENOMEM. */
+int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *err);
 
 #endif

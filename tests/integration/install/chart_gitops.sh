@@ -106,7 +106,7 @@ rejected 'a truncated plan' 'invalid plan' provision account "${plan:0:40}"
 rejected 'a missing token' 'cannot read the service account token' provision files "$plan"
 cp account/token files/node
 rejected 'an API server with another CA' 'not trusted' provision files/node "$plan"
-api_host=127.1 rejected 'or another name' 'hostname mismatch' provision account "$plan"
+api_host=127.1 rejected 'or another name' 'is not valid for' provision account "$plan"
 
 # `vxc cert issue` would give this user the name client.vxc.internal.
 check 'a user is added' sync --set 'users.client.grants={write:shop}'

@@ -1,118 +1,171 @@
 #include "tools/vxc/kubernetes/https.h"
 
-#include "tls/external.h"
-#include "tools/vxc/text/text.h"
+#include "base/clock.h"
+#include "base/memory.h"
+#include "client/endpoint.h"
+#include "tls/stream.h"
 
-#include <event2/buffer.h>
-#include <event2/bufferevent.h>
-#include <event2/bufferevent_ssl.h>
-#include <event2/event.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <errno.h>
+#include <poll.h>
 #include <string.h>
+#include <unistd.h>
 
-struct exchange {
-    struct event_base *base;
-    struct vxc_buffer *body;
-    int status; /* 0 = no response */
+struct connection {
+    int fd;
+    uint64_t deadline_ms;
+    struct vxc_tls_stream *tls;
+    struct vxc_buffer out; /* TLS records to send */
+    struct vxc_slice in;   /* the unread part of `received` */
+    uint8_t received[VXC_TLS_RECORD_SIZE_MAX];
+    bool is_closed; /* by the server, in an orderly way */
 };
 
-static void on_response(struct evhttp_request *response, void *data)
-{
-    struct exchange *x = data;
-    struct evbuffer *input = response != NULL ? evhttp_request_get_input_buffer(response) : NULL;
+/* ---- the socket ---- */
 
-    if (input != NULL &&
-        vxc_buffer_append(x->body, evbuffer_pullup(input, -1), evbuffer_get_length(input)) == 0) {
-        x->status = evhttp_request_get_response_code(response);
-    }
-    (void)event_base_loopbreak(x->base);
+static int await(const struct connection *c, short events, struct vxc_error *err)
+{
+    struct pollfd poller = {.fd = c->fd, .events = events};
+    const uint64_t now_ms = vxc_clock_now_ms();
+
+    return now_ms < c->deadline_ms && poll(&poller, 1, (int)(c->deadline_ms - now_ms)) != 0
+               ? 0
+               : vxc_error_set(err, VXC_ECLOSED, "the request timed out");
 }
 
-static bool add_header(struct evhttp_request *to, const char *name, const char *value)
+static int check_errno(struct vxc_error *err)
 {
-    return evhttp_add_header(evhttp_request_get_output_headers(to), name, value) == 0;
+    return errno == EAGAIN || errno == EINTR
+               ? 0
+               : vxc_error_set(err, VXC_ECLOSED, "%s", strerror(errno));
 }
 
-static bool fill(struct evhttp_request *out, const struct vxc_https_request *r)
+static int flush(struct connection *c, struct vxc_error *err)
 {
-    char host[300];
-    char length[24]; /* libevent adds none for PATCH */
-    char *bearer;
-    bool is_filled;
+    int rv = 0;
 
-    (void)snprintf(host, sizeof host, strchr(r->host, ':') != NULL ? "[%s]:%s" : "%s:%s", r->host,
-                   r->port);
-    (void)snprintf(length, sizeof length, "%zu", strlen(r->body));
-    if (asprintf(&bearer, "Bearer %s", r->token) < 0) {
-        return false;
+    for (size_t sent = 0; rv == 0 && sent < c->out.size;) {
+        rv = await(c, POLLOUT, err);
+        if (rv == 0) {
+            const ssize_t size = send(c->fd, c->out.data + sent, c->out.size - sent, MSG_NOSIGNAL);
+
+            rv = size < 0 ? check_errno(err) : 0;
+            sent += size < 0 ? 0 : (size_t)size;
+        }
     }
-    is_filled = add_header(out, "Host", host) && add_header(out, "User-Agent", "vxc") &&
-                add_header(out, "Authorization", bearer) &&
-                add_header(out, "Accept", "application/json") &&
-                add_header(out, "Content-Type", r->content_type) &&
-                add_header(out, "Content-Length", length) &&
-                evbuffer_add(evhttp_request_get_output_buffer(out), r->body, strlen(r->body)) == 0;
-    free(bearer);
-    return is_filled;
+    vxc_buffer_clear(&c->out);
+    return rv;
 }
 
-/* False for lack of memory. */
-static bool run(struct exchange *x, struct evhttp_connection *connection,
-                const struct vxc_https_request *r)
+/* Sends c->out, and then refills c->in. */
+static int transfer(struct connection *c, struct vxc_error *err)
 {
-    struct evhttp_request *out = evhttp_request_new(on_response, x);
+    int rv = c->is_closed ? vxc_error_set(err, VXC_ECLOSED, "the server closed the connection")
+                          : flush(c, err);
 
-    if (out != NULL && !fill(out, r)) {
-        evhttp_request_free(out);
-        return false;
-    }
-    evhttp_connection_set_timeout(connection, VXC_HTTPS_TIMEOUT_S);
-    evhttp_connection_set_max_body_size(connection, VXC_HTTPS_RESPONSE_SIZE_MAX);
-    if (out != NULL && evhttp_make_request(connection, out, r->method, r->path) == 0) {
-        (void)event_base_dispatch(x->base); /* a failure leaves no status */
-    }
-    return out != NULL;
-}
-
-int vxc_https_exchange(const struct vxc_https_request *r, int *status, struct vxc_buffer *body,
-                       struct vxc_error *err)
-{
-    struct exchange x = {.body = body};
-    struct evhttp_connection *connection = NULL;
-    struct bufferevent *stream = NULL;
-    struct ssl_st *ssl;
-    uint64_t port;
-    int rv;
-
-    if (vxc_text_u64(r->port, &port) != 0 || port > UINT16_MAX) {
-        return vxc_error_set(err, VXC_EINVAL, "the port is not a number up to 65535");
-    }
-    rv = vxc_tls_external_create_client(r->ca_file, r->host, &ssl, err);
+    rv = rv != 0 ? rv : await(c, POLLIN, err);
     if (rv != 0) {
         return rv;
     }
-    x.base = event_base_new();
-    if (x.base != NULL) { /* each takes over the one before */
-        stream = bufferevent_openssl_socket_new(x.base, -1, ssl, BUFFEREVENT_SSL_CONNECTING,
-                                                BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);
+    const ssize_t size = recv(c->fd, c->received, sizeof c->received, 0);
+
+    c->is_closed = size == 0;
+    c->in = vxc_slice(c->received, size < 0 ? 0 : (size_t)size);
+    return size < 0 ? check_errno(err) : 0;
+}
+
+/* ---- TLS ---- */
+
+static int handshake(struct connection *c, struct vxc_error *err)
+{
+    int rv = vxc_tls_shake(c->tls, &c->in, &c->out, err);
+
+    while (rv == VXC_EBUSY) {
+        rv = transfer(c, err);
+        rv = rv != 0 ? rv : vxc_tls_shake(c->tls, &c->in, &c->out, err);
     }
-    if (stream != NULL) {
-        connection =
-            evhttp_connection_base_bufferevent_new(x.base, NULL, stream, r->host, (uint16_t)port);
+    return rv != 0 && vxc_tls_stream_problem(c->tls)[0] != '\0'
+               ? vxc_error_prefix(err, "the server's certificate is not trusted")
+               : rv;
+}
+
+/* Consumes all of c->in. */
+static int decrypt(struct connection *c, struct vxc_buffer *text, struct vxc_error *err)
+{
+    size_t size;
+    int rv;
+
+    do {
+        if (vxc_buffer_reserve(text, VXC_TLS_RECORD_SIZE_MAX) != 0) {
+            return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+        }
+        rv = vxc_tls_open(c->tls, &c->in, text->data + text->size, VXC_TLS_RECORD_SIZE_MAX, &size,
+                          err);
+        text->size += size;
+    } while (rv == 0 && size > 0);
+    c->is_closed = c->is_closed || rv == VXC_ECLOSED;
+    return rv == VXC_ECLOSED ? 0 : rv;
+}
+
+/* ---- HTTP ---- */
+
+static int queue_request(struct connection *c, const struct vxc_https_request *r,
+                         struct vxc_error *err)
+{
+    char host[VXC_ENDPOINT_TEXT_SIZE];
+    char *text;
+    int rv;
+
+    vxc_endpoint_format(r->server, host);
+    text =
+        vxc_format("%s %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: vxc\r\nConnection: close\r\n"
+                   "Authorization: Bearer %s\r\nAccept: application/json\r\n"
+                   "Content-Type: %s\r\nContent-Length: %zu\r\n\r\n%s",
+                   r->method, r->path, host, r->token, r->content_type, strlen(r->body), r->body);
+    rv = text == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                      : vxc_tls_seal(c->tls, vxc_slice_of_string(text), &c->out, err);
+    vxc_free(text);
+    return rv;
+}
+
+static int read_response(struct connection *c, struct vxc_buffer *text,
+                         struct vxc_http_response *response, struct vxc_error *err)
+{
+    int rv = decrypt(c, text, err);
+
+    while (rv == 0 && text->size <= VXC_HTTPS_RESPONSE_SIZE_MAX) {
+        rv = vxc_http_response_parse(vxc_buffer_slice(text), c->is_closed, response);
+        if (rv != VXC_EBUSY) {
+            return rv == 0 ? 0
+                           : vxc_error_set(err, rv,
+                                           rv == VXC_ENOMEM ? "out of memory"
+                                                            : "the response is not valid HTTP");
+        }
+        rv = transfer(c, err);
+        rv = rv != 0 ? rv : decrypt(c, text, err);
     }
-    if (connection == NULL || !run(&x, connection, r)) {
-        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory"); /* the command exits */
-    } else if (x.status == 0 && vxc_tls_external_distrust(ssl) != NULL) {
-        rv = vxc_error_set(err, VXC_EIO, "the server's certificate is not trusted: %s",
-                           vxc_tls_external_distrust(ssl));
-    } else if (x.status == 0) {
-        rv = vxc_error_set(err, VXC_EIO, "the connection failed or timed out");
+    return rv != 0 ? rv
+                   : vxc_error_set(err, VXC_EPROTO, "the response exceeds %d bytes",
+                                   VXC_HTTPS_RESPONSE_SIZE_MAX);
+}
+
+int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_response *response,
+                       struct vxc_error *err)
+{
+    struct connection c = {.deadline_ms = r->deadline_ms};
+    struct vxc_buffer text = {0};
+    struct vxc_error cause;
+    int rv;
+
+    if (vxc_endpoint_connect(r->server, &c.fd, &cause) != 0) {
+        return vxc_error_set(err, VXC_ECLOSED, "%s", cause.text);
     }
-    if (connection != NULL) {
-        evhttp_connection_free(connection);
-        event_base_free(x.base);
-    }
-    *status = x.status;
+    rv = vxc_tls_stream_create(r->tls, r->server->host, &c.tls, err);
+    rv = rv != 0 ? rv : handshake(&c, err);
+    rv = rv != 0 ? rv : queue_request(&c, r, err);
+    rv = rv != 0 ? rv : read_response(&c, &text, response, err);
+    vxc_buffer_free(&text);
+    vxc_buffer_free(&c.out);
+    vxc_tls_stream_free(c.tls);
+    (void)close(c.fd); /* the outcome is already decided */
     return rv;
 }

@@ -16,8 +16,10 @@ static const char subject_key[] = "vertx-cluster/subject";
 
 struct provision {
     struct vxc_secrets secrets;
-    json_t *labels;      /* borrowed from the plan */
-    json_t *annotations; /* likewise */
+    const char *cluster; /* borrowed from the plan, like the next five */
+    json_t *authorities, *certificates, *node;
+    json_t *labels;
+    json_t *annotations;
 
     const char *issuer_name; /* the Secret of the first CA */
     struct vxc_tls_pair issuer;
@@ -304,38 +306,44 @@ static int plan_certificates(struct provision *p, json_t *subjects, bool is_node
     return rv;
 }
 
-static int plan_all(struct provision *p, const char *directory, json_t *plan)
+static int read_plan(struct provision *p, const struct vxc_cli *cli, json_t *plan)
 {
-    json_t *authorities, *certificates, *node;
-    const char *namespace, *cluster;
+    const char *namespace;
     json_error_t why;
     int rv;
 
     if (json_unpack_ex(plan, &why, JSON_STRICT, "{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "namespace",
                        &namespace, "labels", &p->labels, "annotations", &p->annotations, "cluster",
-                       &cluster, "authorities", &authorities, "certificates", &certificates, "node",
-                       &node) != 0) {
+                       &p->cluster, "authorities", &p->authorities, "certificates",
+                       &p->certificates, "node", &p->node) != 0) {
         return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: %s", why.text);
     }
     if (!json_is_object(p->labels) || !json_is_object(p->annotations) ||
-        !json_is_array(authorities) || !json_is_object(certificates) || !json_is_object(node)) {
+        !json_is_array(p->authorities) || !json_is_object(p->certificates) ||
+        !json_is_object(p->node)) {
         return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: a value has the wrong type");
     }
     rv = check_name(p, namespace);
-    rv = rv != 0 ? rv : vxc_secrets_init(&p->secrets, directory, namespace, &p->err);
-    if (rv == 0 && cluster[0] != '\0') {
-        rv = check_name(p, cluster);
-        rv = rv != 0 ? rv : plan_cluster_secret(p, cluster);
+    return rv != 0 ? rv : vxc_secrets_open(&p->secrets, cli, cli->argv[0], namespace, &p->err);
+}
+
+static int plan_all(struct provision *p)
+{
+    int rv = 0;
+
+    if (p->cluster[0] != '\0') {
+        rv = check_name(p, p->cluster);
+        rv = rv != 0 ? rv : plan_cluster_secret(p, p->cluster);
     }
-    for (size_t i = 0; rv == 0 && i < json_array_size(authorities); i++) {
-        const char *name = json_string_value(json_array_get(authorities, i));
+    for (size_t i = 0; rv == 0 && i < json_array_size(p->authorities); i++) {
+        const char *name = json_string_value(json_array_get(p->authorities, i));
 
         rv = check_name(p, name);
         rv = rv != 0 ? rv : plan_authority(p, name);
     }
     /* The nodes' Secret is last, so that check_rotation() sees only completed steps. */
-    rv = rv != 0 ? rv : plan_certificates(p, certificates, false);
-    return rv != 0 ? rv : plan_certificates(p, node, true);
+    rv = rv != 0 ? rv : plan_certificates(p, p->certificates, false);
+    return rv != 0 ? rv : plan_certificates(p, p->node, true);
 }
 
 static int write_all(struct provision *p, const struct vxc_cli *cli)
@@ -357,19 +365,38 @@ static int write_all(struct provision *p, const struct vxc_cli *cli)
     return 0;
 }
 
+/* Reads all Secrets, and writes what is missing. */
+static int reconcile(struct provision *p, const struct vxc_cli *cli)
+{
+    int rv;
+
+    p->issuer_name = NULL;
+    p->fingerprints = json_array();
+    p->writes = json_array();
+    rv = plan_all(p);
+    rv = rv != 0 ? rv : write_all(p, cli);
+    vxc_tls_pair_deinit(&p->issuer);
+    vxc_buffer_free(&p->trusted);
+    json_decref(p->fingerprints);
+    json_decref(p->writes);
+    return rv;
+}
+
 int vxc_provision_run(struct vxc_cli *cli)
 {
-    struct provision p = {.fingerprints = json_array(), .writes = json_array()};
+    struct provision p = {0};
     json_error_t why;
     json_t *plan = json_loads(cli->argv[1], JSON_REJECT_DUPLICATES, &why);
     int rv = plan == NULL ? vxc_error_set(&p.err, VXC_EINVAL, "invalid plan: %s", why.text)
-                          : plan_all(&p, cli->argv[0], plan);
+                          : read_plan(&p, cli, plan);
 
-    rv = rv != 0 ? rv : write_all(&p, cli);
-    vxc_tls_pair_deinit(&p.issuer);
-    vxc_buffer_free(&p.trusted);
-    json_decref(p.fingerprints);
-    json_decref(p.writes);
+    rv = rv != 0 ? rv : reconcile(&p, cli);
+    /* The conflicting write may be another Job's CA, which invalidates the remaining writes. */
+    for (unsigned attempt = 0;
+         rv == VXC_ECONFLICT && vxc_secrets_back_off(&p.secrets, attempt, 0, &p.err); attempt++) {
+        rv = reconcile(&p, cli);
+    }
+    vxc_secrets_close(&p.secrets);
     json_decref(plan);
     if (rv == 0) {
         return VXC_EXIT_DONE;

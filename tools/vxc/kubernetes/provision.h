@@ -10,8 +10,8 @@
  *     node          the same for the nodes' certificate; empty if there are no authorities
  *
  * The cluster secret and the CAs are never replaced. A certificate is replaced only if its name or
- * the first CA has changed. Everything is read and checked before the first write, and a run that
- * is interrupted or races with another is completed by the next one.
+ * the first CA has changed. Everything is read and checked before the first write, and again
+ * after a conflict. A run that is interrupted is completed by the next one.
  *
  * The chart's templates/secrets.yaml does the same when Helm has an API server. Both must produce
  * the same keys and annotations, so that a release can move from one to the other. */

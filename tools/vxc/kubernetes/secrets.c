@@ -1,41 +1,74 @@
 #include "tools/vxc/kubernetes/secrets.h"
 
+#include "base/clock.h"
+#include "base/order.h"
+#include "tls/external.h"
+#include "tools/vxc/cli.h"
 #include "tools/vxc/kubernetes/https.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { STATUS_OK = 200, STATUS_CREATED = 201, STATUS_NOT_FOUND = 404 };
+enum {
+    TIMEOUT_MS_DEFAULT = 120000, /* covers a restart of the API server */
+    ATTEMPT_MS = 30000,          /* after that, a new connection may reach another API server */
+    BACKOFF_MS_MIN = 100,
+    BACKOFF_DOUBLINGS_MAX = 5, /* up to 3.2 s, so that a recovery is noticed soon */
+};
+
+enum {
+    STATUS_OK = 200,
+    STATUS_CREATED = 201,
+    STATUS_NOT_FOUND = 404,
+    STATUS_CONFLICT = 409,
+    STATUS_TOO_MANY_REQUESTS = 429,
+    STATUS_INTERNAL_ERROR = 500, /* includes ServerTimeout, and leader elections of etcd */
+    STATUS_BAD_GATEWAY = 502,
+    STATUS_UNAVAILABLE = 503,
+    STATUS_TIMEOUT = 504,
+};
 
 struct operation {
     const char *verb; /* for messages */
-    enum evhttp_cmd_type method;
+    const char *method;
     const char *content_type;
     bool has_name; /* in its path */
 };
 
-static const struct operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
-static const struct operation create = {"create", EVHTTP_REQ_POST, "application/json", false};
-static const struct operation update = {"update", EVHTTP_REQ_PATCH, "application/merge-patch+json",
-                                        true};
+static const struct operation get = {"read", "GET", "application/json", true};
+static const struct operation create = {"create", "POST", "application/json", false};
+static const struct operation update = {"update", "PATCH", "application/merge-patch+json", true};
 
-int vxc_secrets_init(struct vxc_secrets *s, const char *directory, const char *namespace,
-                     struct vxc_error *err)
+static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
 {
-    char path[PATH_MAX];
-    FILE *file;
+    const char *host = getenv("KUBERNETES_SERVICE_HOST");
+    const char *port = getenv("KUBERNETES_SERVICE_PORT");
+    char text[VXC_ADDRESS_TEXT_MAX];
 
-    *s = (struct vxc_secrets){.host = getenv("KUBERNETES_SERVICE_HOST"),
-                              .port = getenv("KUBERNETES_SERVICE_PORT"),
-                              .namespace = namespace};
-    if (s->host == NULL || s->port == NULL) {
+    if (host == NULL || port == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
                              "KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: "
                              "run this command in a pod");
     }
-    (void)snprintf(s->ca_file, sizeof s->ca_file, "%s/ca.crt", directory);
+    (void)snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%s" : "%s:%s", host, port);
+    if (vxc_endpoint_parse(text, strlen(text), server) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "\"%s\" is not a valid address: correct KUBERNETES_SERVICE_HOST or "
+                             "KUBERNETES_SERVICE_PORT",
+                             text);
+    }
+    return 0;
+}
+
+static int read_token(struct vxc_secrets *s, const char *directory, struct vxc_error *err)
+{
+    char path[PATH_MAX];
+    FILE *file;
+
     (void)snprintf(path, sizeof path, "%s/token", directory);
     file = fopen(path, "re");
     if (file == NULL) {
@@ -48,61 +81,120 @@ int vxc_secrets_init(struct vxc_secrets *s, const char *directory, const char *n
     return 0;
 }
 
-static int exchange(const struct vxc_secrets *s, const struct operation *operation,
-                    const char *name, const json_t *body, int *status, json_t **reply,
-                    struct vxc_error *err)
+int vxc_secrets_open(struct vxc_secrets *s, const struct vxc_cli *cli, const char *directory,
+                     const char *namespace, struct vxc_error *err)
+{
+    const uint64_t timeout_ms =
+        vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : TIMEOUT_MS_DEFAULT;
+    int rv;
+
+    *s = (struct vxc_secrets){.cli = cli,
+                              .namespace = namespace,
+                              .deadline_ms = vxc_clock_now_ms() + vxc_min_u64(timeout_ms, INT_MAX)};
+    rv = find_server(&s->server, err);
+    rv = rv != 0 ? rv : read_token(s, directory, err);
+    rv = rv != 0 ? rv : vxc_tls_context_create(directory, VXC_TLS_CLIENT, &s->tls, err);
+    return rv != 0 ? rv : vxc_tls_external_widen(s->tls, err);
+}
+
+void vxc_secrets_close(struct vxc_secrets *s)
+{
+    vxc_tls_context_free(s->tls);
+}
+
+bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_t minimum_ms,
+                          struct vxc_error *err)
+{
+    const uint64_t pause_ms = vxc_max_u64(
+        minimum_ms, (uint64_t)BACKOFF_MS_MIN << vxc_min_u64(attempt, BACKOFF_DOUBLINGS_MAX));
+
+    if (vxc_clock_now_ms() + pause_ms >= s->deadline_ms) {
+        (void)vxc_error_prefix(err, "--timeout allows no further attempt");
+        return false;
+    }
+    vxc_cli_say(s->cli, "%s; retrying in %d ms", err->text, (int)pause_ms);
+    (void)poll(NULL, 0, (int)pause_ms); /* a shorter pause is harmless */
+    return true;
+}
+
+/* VXC_EBUSY: the failure is temporary. */
+static int code_of(unsigned status)
+{
+    switch (status) {
+    case STATUS_OK:
+    case STATUS_CREATED:
+        return 0;
+    case STATUS_CONFLICT:
+        return VXC_ECONFLICT;
+    case STATUS_TOO_MANY_REQUESTS:
+    case STATUS_INTERNAL_ERROR:
+    case STATUS_BAD_GATEWAY:
+    case STATUS_UNAVAILABLE:
+    case STATUS_TIMEOUT:
+        return VXC_EBUSY;
+    default:
+        return VXC_EIO;
+    }
+}
+
+/* `secret` is NULL for a write. A proxy or a throttling API server responds without JSON. */
+static int interpret(const struct vxc_http_response *response, json_t **secret,
+                     struct vxc_error *err)
+{
+    json_t *reply = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
+    const char *message = json_string_value(json_object_get(reply, "message"));
+    const bool is_missing = secret != NULL && response->status == STATUS_NOT_FOUND;
+    int rv = is_missing ? 0 : code_of(response->status);
+
+    if (reply == NULL) {
+        rv = vxc_error_set(err, rv != 0 ? rv : VXC_EIO, "HTTP status %u without JSON",
+                           response->status);
+    } else if (rv != 0) {
+        rv = vxc_error_set(err, rv, "HTTP status %u: %s", response->status,
+                           message != NULL ? message : "no message");
+    } else if (secret != NULL) {
+        *secret = is_missing ? NULL : json_incref(reply);
+    }
+    json_decref(reply);
+    return rv;
+}
+
+static int call(const struct vxc_secrets *s, const struct operation *operation, const char *name,
+                const json_t *body, json_t **secret, struct vxc_error *err)
 {
     char *text = body == NULL ? strdup("") : json_dumps(body, JSON_COMPACT);
     char path[PATH_MAX];
-    const struct vxc_https_request request = {.host = s->host,
-                                              .port = s->port,
-                                              .ca_file = s->ca_file,
-                                              .token = s->token,
-                                              .method = operation->method,
-                                              .path = path,
-                                              .content_type = operation->content_type,
-                                              .body = text};
-    struct vxc_buffer response = {0};
-    int rv;
+    struct vxc_https_request request = {.server = &s->server,
+                                        .tls = s->tls,
+                                        .token = s->token,
+                                        .method = operation->method,
+                                        .path = path,
+                                        .content_type = operation->content_type,
+                                        .body = text};
+    bool retries = true;
+    int rv = 0;
 
     if (text == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     (void)snprintf(path, sizeof path, "/api/v1/namespaces/%s/secrets%s%s", s->namespace,
                    operation->has_name ? "/" : "", operation->has_name ? name : "");
-    rv = vxc_https_exchange(&request, status, &response, err);
-    if (rv == 0) {
-        *reply = json_loadb((const char *)response.data, response.size, 0, NULL);
-        rv = *reply != NULL ? 0
-                            : vxc_error_set(err, VXC_EIO, "HTTP status %d without JSON", *status);
+    for (unsigned attempt = 0; retries; attempt++) {
+        struct vxc_http_response response = {0};
+
+        request.deadline_ms = vxc_min_u64(s->deadline_ms, vxc_clock_now_ms() + ATTEMPT_MS);
+        rv = vxc_https_exchange(&request, &response, err);
+        rv = rv != 0 ? rv : interpret(&response, secret, err);
+        vxc_buffer_free(&response.body);
+        if (rv != 0) {
+            (void)vxc_error_prefix(err, "cannot %s the Secret %s at %s port %s", operation->verb,
+                                   name, s->server.host, s->server.port);
+        }
+        retries = (rv == VXC_EBUSY || rv == VXC_ECLOSED) &&
+                  vxc_secrets_back_off(s, attempt, (uint64_t)response.retry_after_s * 1000, err);
     }
-    vxc_buffer_free(&response);
     free(text);
     return rv;
-}
-
-/* `secret` may be NULL. */
-static int call(const struct vxc_secrets *s, const struct operation *operation, const char *name,
-                const json_t *body, json_t **secret, struct vxc_error *err)
-{
-    json_t *reply = NULL;
-    int status = 0;
-    int rv = exchange(s, operation, name, body, &status, &reply, err);
-    const bool is_missing = operation == &get && status == STATUS_NOT_FOUND;
-
-    if (rv == 0 && status != STATUS_OK && status != STATUS_CREATED && !is_missing) {
-        const char *message = json_string_value(json_object_get(reply, "message"));
-
-        rv = vxc_error_set(err, VXC_EIO, "HTTP status %d: %s", status,
-                           message != NULL ? message : "no message");
-    }
-    if (rv == 0 && secret != NULL) {
-        *secret = is_missing ? NULL : json_incref(reply);
-    }
-    json_decref(reply);
-    return rv == 0 ? 0
-                   : vxc_error_prefix(err, "cannot %s the Secret %s at %s port %s", operation->verb,
-                                      name, s->host, s->port);
 }
 
 int vxc_secrets_get(const struct vxc_secrets *s, const char *name, json_t **secret,
