@@ -223,3 +223,11 @@ setup() {
     exits 0 vxc completion words -- map get ''
     prints greetings
 }
+
+@test "a repeated setting gets a warning, because a context line may be missing" {
+    mkdir -p "${FILE%/*}"
+    printf '%s\n' 'use = b' 'use = a' 'context = a' 'endpoints = 127.0.0.1:1' "endpoints = $NODE" >"$FILE"
+    exits 0 vxc ping
+    says "$FILE:2: \"use\" is repeated"
+    says "$FILE:5: \"endpoints\" is repeated"
+}

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/settings.h"
+#include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>
@@ -175,6 +176,14 @@ static int begin_context(struct vxc_contexts *contexts, unsigned line, const cha
                : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
+/* Not for completion, which passes no error and must print nothing. */
+static void warn_repeated(const struct vxc_contexts *contexts, unsigned line, const char *name)
+{
+    vxc_cli_warn("%s:%u: \"%s\" is repeated and overrides the earlier value; remove one, or add "
+                 "the missing line \"context = NAME\"",
+                 contexts->path, line, name);
+}
+
 static int on_setting(void *data, unsigned line, const char *name, const char *value,
                       struct vxc_error *err)
 {
@@ -183,6 +192,9 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
     const char *fault;
 
     if (strcmp(name, "use") == 0) {
+        if (contexts->in_use[0] != '\0' && err != NULL) {
+            warn_repeated(contexts, line, name);
+        }
         contexts->in_use = value;
         return 0;
     }
@@ -206,6 +218,9 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
     if (fault != NULL) {
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: %s = %s: %s", contexts->path, line, name,
                              value, fault);
+    }
+    if (contexts->list[contexts->count - 1].value[setting] != NULL && err != NULL) {
+        warn_repeated(contexts, line, name);
     }
     contexts->list[contexts->count - 1].value[setting] = value[0] != '\0' ? value : NULL;
     return 0;
