@@ -75,7 +75,7 @@ follower=$((primary % 3 + 1))
 PYTHONPATH=$repository/tests/lib python3 - "$(at "$primary")" <<'END' &
 import sys, time, wire
 held = []
-while len(held) < 90:  # never reached: the peers have connections too
+while len(held) < 900:  # never reached, although the node closes the connections of expired sessions
     held.append(wire.Connection(sys.argv[1]))
     try:
         held[-1].open_session()
