@@ -15,7 +15,7 @@ from daemon import check, finish, until
 from wire import HANG_SECONDS
 
 PORT, LOG, OTHERS = int(sys.argv[1]), pathlib.Path(sys.argv[2]), [int(pid) for pid in sys.argv[3:]]
-PROBES = ("/livez", "/readyz?verbose", "/startupz", "/primaryz")
+PROBES = ("/livez", "/readyz?verbose", "/startupz")
 MONITORING = ("/metrics", "/v1/status")
 PAGES = ("/", "/page.js", "/page.css", "/v1/page")
 
@@ -76,6 +76,8 @@ def probes_are_open_and_name_nothing():
         until(lambda path=path: get(path).status == 200, HANG_SECONDS, path)
         assert not re.search("bank|account|127", get(path).text)
         assert get(path, "Bearer ").status == 200
+    response = get("/primaryz")
+    assert (response.status, response.text) in ((200, "primary\n"), (503, "not the primary\n"))
 
 
 @check
