@@ -189,6 +189,15 @@ final class Schema {
         return (JsonObject) value;
     }
 
+    /** Like {@link #parse(String, String, String)}, and adds a warning for each repeated key of a JSON object. */
+    static JsonObject parse(String source, String path, String text, List<String> warnings) {
+        JsonObject config = parse(source, path, text);
+        if (config.getValue(path) instanceof JsonObject && text.trim().startsWith("{")) {
+            warnings.addAll(RepeatedKeys.warnings(source, text));
+        }
+        return config;
+    }
+
     /** Splits at dots, except within a map name. */
     private static List<String> split(String path) {
         int last = path.lastIndexOf('.');

@@ -10,7 +10,7 @@ import java.util.Properties;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
-/** The system properties {@code vxc.KEY}, one for each key of the {@link Schema}. Immutable. */
+/** The system properties {@code vxc.KEY}, one for each key of the {@link Schema}. */
 final class SystemProperties {
     static final String SOURCE = "the system property ";
 
@@ -59,14 +59,14 @@ final class SystemProperties {
             String text = values.get(PREFIX + key);
             if (text != null && !text.isEmpty()) {
                 boolean isNull = text.equals("null") && Schema.isNullable(key);
-                action.accept(source, Schema.parse(source, key, isNull ? null : text));
+                action.accept(source, Schema.parse(source, key, isNull ? null : text, warnings));
             } else if (text != null && Schema.isCredential(key)) {
                 throw ConfigException.ofKey(source, key, "the value is empty; specify a path, or do not set it");
             }
         }
     }
 
-    /** Returns a message for each unknown property. It omits the value, which may be a secret. */
+    /** Returns a message for each unknown property and, after {@link #forEach}, repeated key. It omits the values. */
     List<String> warnings() {
         return warnings;
     }

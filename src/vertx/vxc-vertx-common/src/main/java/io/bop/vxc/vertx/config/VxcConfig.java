@@ -115,7 +115,7 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
  * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>
  * <tr><td>{@code server.standalone}</td><td>false</td><td>confirms that the vxcd is meant to run alone, so that there
- *     is no warning about it in a container</td></tr>
+ *     is no warning about it</td></tr>
  * <tr><td>{@code server.portable}</td><td>false</td><td>starts the portable vxcd, which is for development and tests,
  *     even where a native one is bundled</td></tr>
  * <tr><td>{@code server.discover}, {@code server.expect}, {@code server.host}, {@code server.advertise},
@@ -191,11 +191,11 @@ public final class VxcConfig {
             Map<String, String> properties) {
         VxcConfig config = new VxcConfig();
         config.sslContext = sslContext;
-        config.json.mergeIn(read(VxcConfig.class.getResource("vxc-default.json")));
+        config.json.mergeIn(config.read(VxcConfig.class.getResource("vxc-default.json")));
         config.sources.add("defaults");
         URL onClassPath = resource(FILE);
         if (onClassPath != null) {
-            config.add(onClassPath.toString(), read(onClassPath));
+            config.add(onClassPath.toString(), config.read(onClassPath));
         }
         String file = properties.get(CONFIG_PROPERTY);
         if (isSet(file)) {
@@ -226,6 +226,7 @@ public final class VxcConfig {
         config.sources.addAll(variablesEnd, config.choice.sources);
         config.warnings.addAll(settings.warnings());
         config.warnings.addAll(config.choice.warnings);
+        Placeholders.warn(config.json, config.warnings::add);
         config.ephemeral().stream().filter(name -> name.contains(",")).forEach(name -> config.warnings.add(
                 "\"ephemeral\" has the single name \"" + name + "\"; to list several, give each its own array item"));
         return config;
@@ -472,7 +473,7 @@ public final class VxcConfig {
     private void addVariable(String key, String name, UnaryOperator<String> environment) {
         String text = environment.apply(name);
         if (isSet(text)) {
-            add(ENVIRONMENT + name, Schema.parse(ENVIRONMENT + name, key, text));
+            add(ENVIRONMENT + name, Schema.parse(ENVIRONMENT + name, key, text, warnings));
         }
     }
 
@@ -511,7 +512,7 @@ public final class VxcConfig {
         return url != null ? url : VxcConfig.class.getClassLoader().getResource(name);
     }
 
-    private static JsonObject read(URL url) {
+    private JsonObject read(URL url) {
         try {
             URLConnection connection = url.openConnection();
             connection.setUseCaches(false); // a jar that stays open could not be replaced
@@ -523,7 +524,7 @@ public final class VxcConfig {
         }
     }
 
-    private static JsonObject parse(String source, InputStream in) throws IOException {
+    private JsonObject parse(String source, InputStream in) throws IOException {
         byte[] block = new byte[8192];
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (int size = in.read(block); size >= 0; size = in.read(block)) {
@@ -534,7 +535,9 @@ public final class VxcConfig {
         }
         try {
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.toByteArray())).toString();
-            return new JsonObject(text.startsWith("\uFEFF") ? text.substring(1) : text);
+            JsonObject parsed = new JsonObject(text.startsWith("\uFEFF") ? text.substring(1) : text);
+            warnings.addAll(RepeatedKeys.warnings(source, text));
+            return parsed;
         } catch (CharacterCodingException e) {
             throw ConfigException.ofSource(source, "is not valid UTF-8", e);
         } catch (DecodeException | ClassCastException e) {
