@@ -101,6 +101,15 @@ public final class Limits {
     /** After this many milliseconds without a primary, the search slows down by {@link #SEARCH_LAZY_TIMES}. */
     public static final int SEARCH_EAGER_MS = 5000;
     public static final int SEARCH_LAZY_TIMES = 5;
+    /**
+     * Behind a load balancer, the initial timeout in milliseconds for resolving or connecting to a member's own
+     * address: enough within a region, and a tenth of a Vert.x node's grace period.
+     */
+    public static final int DETOUR_MS_MIN = 50;
+    /** That timeout grows to this fraction of the outage, so that a distant member is reached too. */
+    public static final int DETOURS_PER_OUTAGE = 8;
+    /** Milliseconds after which followers no longer redirect to a failed primary: four default election timeouts. */
+    public static final int REDIRECT_CONFIRM_MS = 2000;
     /** Connect timeouts in milliseconds: for the only endpoint, and for one of several (doubled after each failure). */
     public static final int CONNECT_MS_ALONE = 3000;
     public static final int CONNECT_MS = 300;

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  *
  * <p>The next endpoint is the one that is due first, with ties broken by list order. As a result, every endpoint that
  * is due is tried without delay, no endpoint is retried in a busy loop, and two nodes that redirect to each other
- * cannot trap the client.
+ * cannot trap the client. Behind a load balancer, {@link Detours} limits the attempts at learned addresses.
  *
  * <p>The configured endpoints define which cluster the client belongs to. A learned address is used only if its node
  * has the cluster id that a configured endpoint last reported. When that id changes, all learned addresses are
@@ -56,11 +56,14 @@ public final class Router implements ClusterCheck {
     private final Random random;
     private final Redirect redirect = new Redirect();
     private final Reachability reachability = new Reachability();
+    private final Detours detours = new Detours();
     private final ClusterMemory memory;
     private byte[] clusterId = new byte[16];
     private volatile AtomicLong epoch = new AtomicLong(); // the highest seen in that cluster
     private String outdated = ""; // describes a node in a lower epoch, until one serves
     private boolean knowsMembers;
+    private boolean proxied; // the latest member list came from a configured endpoint that is not in it
+    private boolean proxiedToPrimary; // and that endpoint led to the primary
     private boolean spansSites;
     private long attemptCapMs = Long.MAX_VALUE;
     private Place at;
@@ -89,6 +92,7 @@ public final class Router implements ClusterCheck {
             spansSites = route.spansSites;
             route.members.forEach(this::findOrAdd);
             moveTo(route.server);
+            proxied = !isLearned() && !route.members.contains(at.endpoint);
         }
     }
 
@@ -147,28 +151,48 @@ public final class Router implements ClusterCheck {
 
     /** Returns the connect timeout in milliseconds. It is shorter unless this is the endpoint's last address. */
     public long connectMs(boolean isLast) {
-        return patienceMs(Limits.CONNECT_MS, !isLast || hasOthers());
+        return patienceMs(Limits.CONNECT_MS, Limits.DETOUR_MS_MIN, !isLast || hasOthers());
     }
 
     /** Returns the timeout for resolving the host name. {@code silent} means that the previous lookup timed out. */
     public long resolveMs(boolean silent) {
-        return patienceMs(silent ? Limits.RESOLVE_MS_SILENT : Limits.RESOLVE_MS, hasOthers());
+        return patienceMs(silent ? Limits.RESOLVE_MS_SILENT : Limits.RESOLVE_MS, Limits.DETOUR_MS_MIN, hasOthers());
     }
 
     /** Returns the timeout for the response to the hello. */
     public long helloMs(boolean isLast) {
-        return isLast && !hasOthers() ? Long.MAX_VALUE : patienceMs(Limits.HELLO_MS, true);
+        return isLast && !hasOthers() ? Long.MAX_VALUE : patienceMs(Limits.HELLO_MS, Limits.HELLO_MS, true);
     }
 
     /** Returns the timeout for the TLS handshake, which many clients may start with a node concurrently. */
     public long greetMs(boolean isLast) {
         return isLast && !hasOthers() ? Limits.GREET_MS_MAX
-                : Math.min((long) Limits.GREET_MS << Math.min(at.failures, 4), Limits.GREET_MS_MAX);
+                : Math.min(timeoutMs(Limits.GREET_MS, Limits.GREET_MS), Limits.GREET_MS_MAX);
     }
 
-    private long patienceMs(long limitMs, boolean others) {
+    private long patienceMs(long firstMs, long detourMs, boolean others) {
         long maxMs = Math.min(Limits.CONNECT_MS_ALONE, attemptCapMs);
-        return others ? Math.min(limitMs << Math.min(at.failures, 4), maxMs) : maxMs;
+        return others ? Math.min(timeoutMs(firstMs, detourMs), maxMs) : maxMs;
+    }
+
+    /** Doubles with each failure. A detour starts at {@code detourMs}, or doubles once if the client needs it. */
+    private long timeoutMs(long firstMs, long detourMs) {
+        long ms = firstMs << Math.min(at.failures, 4);
+        return isDetour() ? Math.min(ms, detours.timeoutMs(needsRedirect() ? 2 * firstMs : detourMs)) : ms;
+    }
+
+    /** Whether the current address bypasses the client's load balancer, and may never be reachable. */
+    public boolean isDetour() {
+        return proxied && isLearned() && !(reachability.direct && isRedirected());
+    }
+
+    /** Whether the current attempt follows a redirect that may be the only way to the primary. */
+    private boolean needsRedirect() {
+        return isRedirected() && !proxiedToPrimary;
+    }
+
+    private boolean isRedirected() {
+        return redirect.followerOf(at.endpoint) != null;
     }
 
     public boolean hasOthers() {
@@ -288,6 +312,7 @@ public final class Router implements ClusterCheck {
             outdated = "";
             reachability.clusterChanged();
             knowsMembers = false;
+            proxied = false;
             spansSites = false;
         }
         verifyEpoch(endpoint, reportedEpoch);
@@ -328,6 +353,7 @@ public final class Router implements ClusterCheck {
         reachability.attempted(at.endpoint, true);
         at.failures = 0;
         at.dueMs = 0;
+        detours.served();
         searchBeganMs = NEVER;
         denied = false;
         outdated = "";
@@ -368,6 +394,11 @@ public final class Router implements ClusterCheck {
             places.forEach(place -> place.attempted = false);
         }
         at.attempted = true;
+        if (proxied && !detours.isInOutage()) { // the lost primary's own address is the least promising one
+            places.stream().filter(place -> reachability.isPrimary(place.endpoint))
+                    .forEach(place -> place.dueMs = nowMs);
+        }
+        detours.ended(nowMs, at.dueMs, isDetour());
         switch (why) {
             case ENOTPRIMARY:
                 denied = false; // it let us in
@@ -384,14 +415,14 @@ public final class Router implements ClusterCheck {
                 break;
             case EDENIED:
                 if (primary.isEmpty()) {
-                    redirect.failed(at.endpoint, reason);
+                    redirect.failed(at.endpoint, reason, nowMs);
                     failed(nowMs, false);
                 } else {
                     refused(nowMs, primary);
                 }
                 break;
             default:
-                redirect.failed(at.endpoint, reason);
+                redirect.failed(at.endpoint, reason, nowMs);
                 failed(nowMs, why == VxcError.ETIMEOUT);
                 break;
         }
@@ -400,8 +431,11 @@ public final class Router implements ClusterCheck {
     /** It could not be reached, broke, or (silent) gave no answer in time. */
     void failed(long nowMs, boolean silent) {
         long delayMs = Math.min((long) Limits.RECONNECT_MS_MIN << Math.min(at.failures, 6), Limits.RECONNECT_MS_MAX);
-        if (silent && hasOthers()) { // the next attempt costs time again: the others come first
+        boolean shortened = isDetour() && !needsRedirect();
+        if (silent && hasOthers() && !shortened) { // the next attempt costs time again: the others come first
             delayMs = Limits.RECONNECT_MS_MAX;
+        } else if (proxied && !isLearned()) {
+            delayMs = Math.min(delayMs, detours.retryMsMax());
         }
         at.failures++;
         at.turn = nextTurn();
@@ -434,9 +468,9 @@ public final class Router implements ClusterCheck {
         postponed(nowMs);
         Endpoint named = Endpoint.parseOne(primary);
         Place place = named == null ? null : findOrAdd(named);
-        redirect.refused(at.endpoint, named);
+        redirect.refused(at.endpoint, named, nowMs);
         if (named != null && place == null) {
-            redirect.failed(named, "it is not a configured endpoint");
+            redirect.failed(named, "it is not a configured endpoint", nowMs);
         }
         if (place != null && place != at && (place.dueMs <= nowMs || place.queued)) {
             at = place;
@@ -460,6 +494,8 @@ public final class Router implements ClusterCheck {
             }
         }
         reachability.direct |= members.contains(at.endpoint);
+        proxied = !isLearned() && !members.contains(at.endpoint);
+        proxiedToPrimary = proxied && fromPrimary;
         long added = members.stream().filter(member -> find(member) == null).count();
         for (int i = places.size() - 1; i >= givenCount; i--) {
             boolean replace = fromPrimary || places.size() - givenCount + added > Limits.LEARNED_MAX;
@@ -505,17 +541,21 @@ public final class Router implements ClusterCheck {
         return min + random.nextInt((int) (max - min) + 1);
     }
 
-    /** The place whose time comes first, beginning behind the present one. */
+    /** Chooses the endpoint that is due first. Behind a load balancer, ties go to the one that has waited longest. */
     private void choose(long nowMs) {
         int here = places.indexOf(at);
         long bestMs = Long.MAX_VALUE;
         for (int i = 1; i <= places.size(); i++) {
-            Place place = places.get((here + i) % places.size());
-            long fromMs = Math.max(place.dueMs, nowMs);
-            if (fromMs < bestMs) {
+            int index = (here + i) % places.size();
+            Place place = places.get(index);
+            long fromMs = Math.max(Math.max(place.dueMs, nowMs), index < givenCount ? 0 : detours.nextMs());
+            if (fromMs < bestMs || proxied && fromMs == bestMs && place.dueMs < at.dueMs) {
                 bestMs = fromMs;
                 at = place;
             }
+        }
+        if (bestMs > nowMs) {
+            at.dueMs = bestMs;
         }
     }
 }

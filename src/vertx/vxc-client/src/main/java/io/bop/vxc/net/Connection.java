@@ -52,6 +52,7 @@ public final class Connection {
     private Credentials credentials = Credentials.NONE;
     private long revision; // of the credentials in the current or last attempt
     private long pollMs; // when a denied client reads them again
+    private String cause; // why the last connection or attempt ended, other than a failed detour; or null
     private VxcException denial; // the latest one, final or not
     private volatile SocketAddress localAddress; // of the last connection that stood
 
@@ -241,9 +242,10 @@ public final class Connection {
             adopt(target, nowMs);
         } else if (target.answered) {
             String primary = target.probe.primaryAddress();
+            boolean keep = router.isLearned() || router.mayKeep(primary, target.entry.openedMs, nowMs);
             core.searchContinues();
             drop(VxcError.ENOTPRIMARY, "the node is not the primary", primary, nowMs);
-            if (!primary.isEmpty() && !router.isKnown(primary)) { // the endpoint may be a load balancer
+            if (!keep || !primary.isEmpty() && !router.isKnown(primary)) { // the endpoint may be a load balancer
                 close(target.release(nowMs), false);
             }
         } else if (nowMs >= dueMs) {
@@ -533,6 +535,9 @@ public final class Connection {
 
     private void drop(VxcError why, String text, String primary, long nowMs) {
         String reason = router.place() + ": " + text;
+        boolean incidental = cause != null && router.isDetour() && !core.isGreeted() && !isDenial(why)
+                && why != VxcError.ENOTPRIMARY;
+        cause = incidental ? cause : reason;
         VxcError ended = core.isLeaving() ? VxcError.ENOTPRIMARY : why; // however it ended, it had said so
         boolean slotFreed = why == VxcError.ELIMIT && parked.closeAll(); // they count against the connection limit
         if (slotFreed) {
@@ -562,10 +567,10 @@ public final class Connection {
         core.setUnreachablePrimary(router.unreachablePrimary());
         dueMs = router.dueMs();
         updateCore();
-        if (why == VxcError.EPROTO || why == VxcError.EUNSUPPORTED || why == VxcError.EVERSION) {
+        if (!incidental && (why == VxcError.EPROTO || why == VxcError.EUNSUPPORTED || why == VxcError.EVERSION)) {
             core.refused(reason);
         }
-        core.disconnected(reason, nowMs);
+        core.disconnected(cause, nowMs);
         if (router.takeFinalDenial(nowMs, core.isDenied() ? 0 : Limits.FOLLOWER_DENIAL_MS)) {
             denied(nowMs);
         }

@@ -191,7 +191,7 @@ class RouterTest {
         router.refused(1000, "x:1");
         assertEquals("", router.unreachablePrimary());
         router.ended(2000, VxcError.ECLOSED, "no route", "");
-        assertTrue(router.unreachablePrimary().startsWith("the primary at x:1 is unreachable (no route)"));
+        assertTrue(router.unreachablePrimary().contains("the primary at x:1 is unreachable from here (no route)"));
         router.refused(2001, "");
         assertEquals("", router.unreachablePrimary());
     }

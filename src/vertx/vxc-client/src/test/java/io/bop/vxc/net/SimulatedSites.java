@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -39,6 +40,9 @@ import java.util.stream.Collectors;
  * its selector would wake it, so a missing timer or registration fails a test.
  */
 final class SimulatedSites {
+    static final String UNKNOWN_HOST = "unknown";
+    static final String SLOW_HOST = "slow"; // its lookup never completes
+
     private static final byte[] NONE = new byte[0];
 
     final List<Node> nodes = new ArrayList<>();
@@ -55,6 +59,7 @@ final class SimulatedSites {
         final String site;
         final long delayMs; // one way, from the clients
         final List<Kind> served = new ArrayList<>(); // reads and writes
+        String host = "10.0.0.1";
         long epoch = 1;
         int cluster = 1;
         long lagMs;
@@ -65,6 +70,7 @@ final class SimulatedSites {
         boolean claimsPrimary; // although it was deposed
         boolean partitioned; // knows no primary
         boolean queuesHandshakes; // accepts connections, but does not complete their TLS handshakes
+        Supplier<Node> backend = () -> this; // of a new connection; a load balancer closes it if this is null
         int connections;
         long reportedTerm; // in the last hello
 
@@ -74,7 +80,7 @@ final class SimulatedSites {
         }
 
         String address() {
-            return "10.0.0.1:" + port;
+            return host + ":" + port;
         }
 
         boolean isPrimary() {
@@ -127,6 +133,11 @@ final class SimulatedSites {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
+    private static CompletableFuture<InetAddress[]> resolve(String host) {
+        return host.equals(SLOW_HOST) ? new CompletableFuture<>() : CompletableFuture.completedFuture(
+                host.equals(UNKNOWN_HOST) ? new InetAddress[0] : new InetAddress[] {InetAddress.getLoopbackAddress()});
+    }
+
     long openConnections() {
         return wires.size();
     }
@@ -167,16 +178,18 @@ final class SimulatedSites {
         final long connectedMs;
         final Deque<Packet> toNode = new ArrayDeque<>();
         final Deque<Packet> toClient = new ArrayDeque<>();
-        long endMs = Long.MAX_VALUE;
+        long endMs;
         boolean established;
         long maxStalenessMs;
         long epoch; // of the node at the last hello
         long session;
 
-        Wire(Node node) {
-            this.node = node;
+        Wire(Node front) {
+            Node backend = front.backend.get();
+            node = backend == null ? front : backend;
             connectedMs = nowMs + 2 * node.delayMs;
-            node.connections++;
+            endMs = backend == null ? connectedMs : Long.MAX_VALUE;
+            front.connections++;
             wires.add(this);
         }
 
@@ -312,8 +325,7 @@ final class SimulatedSites {
             router = new Router(given.stream().map(node -> Endpoint.parse(node.address()).get(0))
                     .collect(Collectors.toList()), false, random, memory);
             connection = new Connection(core, router, (address, host) -> new Wire(nodes.get(address.getPort() - 1)),
-                    host -> CompletableFuture.completedFuture(new InetAddress[] {InetAddress.getLoopbackAddress()}),
-                    tasks::add);
+                    SimulatedSites::resolve, tasks::add);
             memory.addObserver(() -> woken = true);
             clients.add(this);
         }

@@ -57,8 +57,10 @@ final class Locks {
                 if (!Stages.isSessionOver(failure)) {
                     Stages.complete(result, held, failure);
                 } else if (waitMs != VxcLock.FOREVER && elapsedMs() >= Math.max(waitMs, node.config().timeoutMs())) {
+                    String obstacle = node.session.obstacle();
                     result.completeExceptionally(VxcException.failed(VxcError.ETIMEOUT, "cannot acquire lock " + name
-                            + ": this node has lost its session and has not rejoined in time; retry later"));
+                            + ": this node has lost its session and has not rejoined in time"
+                            + (obstacle == null ? "; retry later" : ": " + obstacle)));
                 } else { // not the node's timer, because the result must complete after it has left
                     Threads.after(Backoff.jittered(Backoff.DELAY_MS_MIN), () -> node.dispatcher.execute(
                             () -> attempt(waitMs == VxcLock.FOREVER ? waitMs : Math.max(waitMs - elapsedMs(), 0))));
