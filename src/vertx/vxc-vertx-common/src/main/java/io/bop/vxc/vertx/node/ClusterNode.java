@@ -106,7 +106,7 @@ public final class ClusterNode {
         locks = new Locks(this);
         elections = new Elections(this);
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
-        readiness = new Readiness(config, this::client, server::get);
+        readiness = new Readiness(config, this::client, server::get, server.warning);
         closing = new CloseSequence(this);
         Stages.then(closing.left, threads::retire);
     }
@@ -143,7 +143,7 @@ public final class ClusterNode {
         if (config.server() == null) {
             return dispatcher.call(() -> session.open(config.endpoints(), new TcpTransport()));
         }
-        return server.start(closing.left, readiness).thenComposeAsync(started -> {
+        return server.start(closing.left).thenComposeAsync(started -> {
             String endpoints = started.endpoints();
             return server.supervise(started, session.open(endpoints, started.transport(endpoints)));
         }, dispatcher);
@@ -235,6 +235,7 @@ public final class ClusterNode {
     /** Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join. */
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
+        server.warning.eventBusAdvertised(info.host());
         closing.trackRequests();
         CompletableFuture<Void> result = new CompletableFuture<>();
         publishInfo(System.nanoTime(), result);

@@ -2,17 +2,15 @@ package io.bop.vxc.vertx.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bop.vxc.vertx.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Detects embedded servers that are unsafe because the application runs in a container. It reads only local files. */
+/** Detects a container, and the storage that is lost with it. It reads only local files. */
 final class Container {
     /** Set by Kubernetes, ECS, Cloud Run, Azure Container Apps, Nomad, Cloud Foundry, Heroku, Fly.io and Podman. */
     private static final List<String> VARIABLES = Arrays.asList("KUBERNETES_SERVICE_HOST",
@@ -22,9 +20,6 @@ final class Container {
     private static final List<String> FILES = Arrays.asList(".dockerenv", "run/.containerenv",
             "var/run/secrets/kubernetes.io");
     private static final List<String> IMAGE_FILE_SYSTEMS = Arrays.asList("overlay", "fuse.fuse-overlayfs", "aufs");
-    /** These make vxcd a cluster member without server.discover. */
-    private static final List<String> CLUSTER_VARIABLES = Arrays.asList("VERTX_CLUSTER_INITIAL_CLUSTER",
-            "VERTX_CLUSTER_JOIN");
 
     private final UnaryOperator<String> environment;
     private final Path root;
@@ -35,29 +30,14 @@ final class Container {
         this.root = root;
     }
 
-    /** Returns the warnings, with their remedies, for a server with this data directory. */
-    List<String> warnings(ServerConfig server, Path data) {
-        boolean alone = server.isStandaloneByDefault() && CLUSTER_VARIABLES.stream().noneMatch(this::isSet);
-        String evidence = server.isMember() || alone ? evidence() : null;
-        if (evidence == null) {
-            return Collections.emptyList();
-        }
-        if (!server.isMember()) {
-            return Collections.singletonList("this application runs a standalone vxcd in a container (" + evidence
-                    + "): replicas do not see each other, and each one holds every lock. Set endpoints"
-                    + " (VERTX_CLUSTER_ENDPOINTS) to use separate servers, or server.discover (VERTX_CLUSTER_DISCOVER)"
-                    + " to form a cluster; see docs/operators/kubernetes.md. For a single instance, set"
-                    + " server.standalone (VERTX_CLUSTER_STANDALONE) to true");
-        }
-        Mount mount = mountOf(realPath(data));
-        String storage = mount == null ? null : mount.temporaryStorage();
-        return storage == null ? Collections.emptyList() : Collections.singletonList("the data directory of this"
-                + " cluster member, " + data + ", is " + storage + ", so replacing the container loses the member."
-                + " Mount a persistent volume, and set server.directory (VERTX_CLUSTER_DATA) to a subdirectory of it");
+    /** Describes the directory's storage if it is deleted with the container; otherwise returns null. */
+    String temporaryStorage(Path directory) {
+        Mount mount = evidence() == null ? null : mountOf(realPath(directory));
+        return mount == null ? null : mount.temporaryStorage();
     }
 
     /** Returns what shows that this is a container, or null. */
-    private String evidence() {
+    String evidence() {
         for (String variable : VARIABLES) {
             if (isSet(variable)) {
                 return variable + " is set";
@@ -72,7 +52,7 @@ final class Container {
         return top != null && top.isImage() ? "the root file system is " + top.type : null;
     }
 
-    private boolean isSet(String variable) {
+    boolean isSet(String variable) {
         String value = environment.apply(variable);
         return value != null && !value.isEmpty();
     }

@@ -4,6 +4,7 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.Roster;
 import io.bop.vxc.vertx.config.VxcConfig;
+import java.nio.file.Paths;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -13,6 +14,8 @@ import java.util.concurrent.atomic.AtomicReference;
 /** One node's use of the embedded server, which it may share with others. Thread-safe. */
 final class EmbeddedServer {
     private static final Executor BLOCKING = task -> Threads.run("server", task);
+
+    final ServerWarning warning;
 
     private final String nodeId;
     private final VxcConfig config;
@@ -27,17 +30,18 @@ final class EmbeddedServer {
         this.nodeId = nodeId;
         this.config = config;
         this.log = log;
+        warning = new ServerWarning(config.server(), new Container(System::getenv, Paths.get("/")), log::warn);
     }
 
     /** @param left cancels the start */
-    CompletionStage<ManagedServer> start(CompletableFuture<Void> left, Readiness readiness) {
+    CompletionStage<ManagedServer> start(CompletableFuture<Void> left) {
         return CompletableFuture.supplyAsync(() -> {
             long begunNs = System.nanoTime();
             ManagedServer started = ManagedServer.acquire(config.server(), log, config.joinTimeoutMs(), left);
             roster = new Roster(started, nodeId);
             startMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             server.set(started);
-            readiness.serverStarted(started, log);
+            warning.serverStarted(started.directory());
             return started;
         }, BLOCKING);
     }

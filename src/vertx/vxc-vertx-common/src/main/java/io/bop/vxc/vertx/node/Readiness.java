@@ -7,10 +7,6 @@ import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.VertxException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.nio.file.Paths;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -30,23 +26,18 @@ final class Readiness {
     private final VxcConfig config;
     private final Supplier<VxcClient> client;
     private final Supplier<ManagedServer> server;
-    private volatile List<String> warnings = Collections.emptyList();
+    private final ServerWarning warning;
     private volatile String ownStartId; // of the process that the probe last reached, or null
     private volatile String readyStartId; // of the process that was last ready, or null
     // Guarded by this.
     private CompletableFuture<VxcClient> probe; // null: there is none
     private boolean closed;
 
-    Readiness(VxcConfig config, Supplier<VxcClient> client, Supplier<ManagedServer> server) {
+    Readiness(VxcConfig config, Supplier<VxcClient> client, Supplier<ManagedServer> server, ServerWarning warning) {
         this.config = config;
         this.client = client;
         this.server = server;
-    }
-
-    /** Logs the warnings about the deployment, and keeps them for the health data. Blocks. */
-    void serverStarted(ManagedServer started, Log log) {
-        warnings = new Container(System::getenv, Paths.get("/")).warnings(config.server(), started.directory());
-        warnings.forEach(log::warn);
+        this.warning = warning;
     }
 
     /** Adds to the health data of a node that is a member of the Vert.x cluster, or fails with the reason. */
@@ -55,8 +46,8 @@ final class Readiness {
         if (own == null) {
             return CompletableFuture.completedFuture(data);
         }
-        if (!warnings.isEmpty()) {
-            data.put("warnings", new JsonArray(new ArrayList<>(warnings)));
+        if (warning.text() != null) {
+            data.put("warnings", new JsonArray().add(warning.text()));
         }
         return client.get().cluster().status().thenApply(MemberStatus::new).thenCompose(primary -> {
             // Without server.discover, server.arguments or the variables of vxcd may still have set up a cluster.

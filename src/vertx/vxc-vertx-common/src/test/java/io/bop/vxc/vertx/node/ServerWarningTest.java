@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ContainerTest {
+class ServerWarningTest {
     private static final JsonObject DEFAULT = new JsonObject().put("port", 0);
     private static final JsonObject MEMBER = new JsonObject().put("discover", "a");
     private static final String MOUNTS = "1 0 0:1 / / rw - overlay overlay rw\n"
@@ -37,9 +39,17 @@ class ContainerTest {
     private final Map<String, String> environment = new HashMap<>();
 
     private List<String> warnings(JsonObject server, String data) {
+        return warnings(server, data, "127.0.0.1");
+    }
+
+    private List<String> warnings(JsonObject server, String data, String eventBusHost) {
         VxcConfig config = new Bundle(root.resolve("node.jar"), new byte[1])
                 .onClassPath(() -> VxcConfig.load(new JsonObject().put("server", server)));
-        return new Container(environment::get, root).warnings(config.server(), Paths.get(data));
+        List<String> logged = new ArrayList<>();
+        ServerWarning warning = new ServerWarning(config.server(), new Container(environment::get, root), logged::add);
+        warning.serverStarted(Paths.get(data));
+        warning.eventBusAdvertised(eventBusHost);
+        return logged;
     }
 
     private void write(String file, String text) throws IOException {
@@ -67,6 +77,24 @@ class ContainerTest {
     void aFileRevealsAContainer(String file) throws IOException {
         write(file, "");
         assertWarned("/" + file);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.9.0.1", "0.0.0.0", "fd00::1", "shop-1", "127.example.com"})
+    void anEventBusOnTheNetworkGetsOneWarningUnlessTheServerWasChosen(String host) {
+        assertTrue(warnings(DEFAULT, "/data/vxc", host).get(0).contains("advertises " + host));
+        for (JsonObject chosen : Arrays.asList(MEMBER, new JsonObject(), new JsonObject().put("standalone", true),
+                new JsonObject().put("binary", "vxcd"))) {
+            assertEquals(emptyList(), warnings(chosen, "/data/vxc", host));
+        }
+        environment.put("container", "podman");
+        assertEquals(1, warnings(DEFAULT, "/data/vxc", host).size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"localhost", "127.0.1.1", "::1", "[::1]", "0:0:0:0:0:0:0:1"})
+    void anEventBusOnLoopbackGetsNoWarning(String host) {
+        assertEquals(emptyList(), warnings(DEFAULT, "/data/vxc", host));
     }
 
     @Test
