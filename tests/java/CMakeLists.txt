@@ -67,6 +67,7 @@ foreach(line IN LISTS lines)
 endforeach()
 
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
+vxc_add_test(java.balancer TIER full REQUIRES build.java COST 60 SERIAL COMMAND tests/java/balancer/run)
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
 vxc_add_test(java.api TIER compatibility RELEASES COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
 
