@@ -99,7 +99,7 @@ vxc_add_test(java.embedded.portable TIER full COST 30 ${embedded} tests/java/emb
 vxc_add_test(java.embedded.restricted TIER full COST 20 ${embedded} tests/java/embedded/restricted)
 vxc_add_test(java.embedded.machines TIER full COST 30 ${embedded} tests/java/embedded/machines)
 vxc_add_test(java.embedded.statefulset TIER packaging COST 240 SLOTS 3 TIMEOUT 1800
-    ${embedded} tests/java/embedded/statefulset)
+    REQUIRES build.engine ${embedded} tests/java/embedded/statefulset)
 vxc_add_test(java.embedded.runtimes TIER packaging COST 60 ${embedded} tests/java/embedded/runtimes)
 vxc_add_test(java.embedded.wine TIER packaging COST 120 ${embedded} tests/java/embedded/wine)
 vxc_add_test(java.embedded.wine-limits TIER packaging COST 120 ${embedded} tests/java/embedded/wine-limits)

@@ -38,12 +38,12 @@ packages_sanitizers=''
 packages_extended='golang-go curl strace less shellcheck zsh fish'
 packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_java"
 packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_java"
-packages_installation="g++ make mandoc systemd socat docker-compose python3-yaml $packages_image"
+packages_installation="g++ make mandoc systemd $packages_image"
 # Releases before 0.3.0 link libraries that the current source does not.
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
     haproxy openssh-client dropbear-bin libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
 packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman systemd-container
-    qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
+    python3-yaml qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
 packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs spin $packages_compatibility"

@@ -1,7 +1,8 @@
 """pods.py MANIFESTS KIND ORDINAL VOLUMES [ADDRESS]: prepares a pod as a kubelet would.
 
 Creates the volumes of the pod of the StatefulSet or Job (KIND) in the directory VOLUMES. Prints the pod as JSON, with
-`run`, the arguments for tests/lib/image.sh, added to each container, and `dns`, its name in the cluster's DNS.
+`run`, the arguments for `podman run`, added to each container, and `dns`, its name in the cluster's DNS.
+`podman kube play` supports neither StatefulSets nor fsGroup.
 
 KIND may be Job/COMPONENT, to select one of several. A Secret that exists in VOLUMES is kept.
 """
@@ -59,8 +60,8 @@ for item in objects:
             (directory / key).write_bytes(base64.b64decode(value) if item["kind"] == "Secret" else value.encode())
 
 claims = [template["metadata"]["name"] for template in owner["spec"].get("volumeClaimTemplates", [])]
-pod["volumes"] += [{"name": claim, "persistentVolumeClaim": {"claimName": f"{claim}-{name}"}} for claim in claims]
-sources = {volume["name"]: source_of(volume) for volume in pod["volumes"]}
+claimed = [{"name": claim, "persistentVolumeClaim": {"claimName": f"{claim}-{name}"}} for claim in claims]
+sources = {volume["name"]: source_of(volume) for volume in pod.get("volumes", []) + claimed}
 fields = {"metadata.name": name, "metadata.namespace": owner["metadata"]["namespace"]}
 if len(sys.argv) > 5:
     fields["status.podIP"] = sys.argv[5]
@@ -70,19 +71,35 @@ def expand(text, variables):
     return re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], text)
 
 
+def confinement(container):
+    context, limits = security | container["securityContext"], container["resources"]["limits"]
+    memory = limits["memory"].removesuffix("i")
+    yield from (f"--user={context['runAsUser']}:{context['runAsGroup']}", f"--group-add={context['fsGroup']}")
+    yield from (f"--memory={memory}", f"--memory-swap={memory}", f"--read-only={context['readOnlyRootFilesystem']}")
+    yield from (f"--cap-drop={capability}" for capability in context["capabilities"]["drop"])
+    if "cpu" in limits:
+        yield f"--cpus={float(limits['cpu'].replace('m', 'e-3'))}"
+    if not context["allowPrivilegeEscalation"]:
+        yield "--security-opt=no-new-privileges"
+    if context.get("seccompProfile") != {"type": "RuntimeDefault"}:
+        yield "--security-opt=seccomp=unconfined"
+
+
 for container in pod.get("initContainers", []) + pod["containers"]:
     variables: dict[str, str] = {}
     for variable in container.get("env", []):
         variables[variable["name"]] = (
             expand(variable.get("value", ""), variables) or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
         )
-    run = ["--hostname", name, "--user", f"{security['runAsUser']}:{security['runAsGroup']}"]
+    # Podman would add writable directories and a user entry that Kubernetes does not.
+    run = ["--read-only-tmpfs=false", "--image-volume=ignore", "--passwd=false", "--pull=never", f"--hostname={name}"]
+    run += [f"--interactive={container.get('stdin', False)}", *confinement(container)]
     for variable, value in variables.items():
         run += ["--env", f"{variable}={value}"]
-    for mount in container["volumeMounts"]:
+    for mount in container.get("volumeMounts", []):
         run += ["--volume", f"{sources[mount['name']]}:{mount['mountPath']}:{'ro' if mount.get('readOnly') else 'rw'}"]
     command = container.get("command", [])
-    run += ["--entrypoint", command[0], "--"] if command else ["--"]
+    run += ["--entrypoint", command[0], container["image"]] if command else [container["image"]]
     container["run"] = run + [expand(word, variables) for word in command[1:] + container.get("args", [])]
 
 pod["dns"] = f"{name}.{owner['spec'].get('serviceName')}.{owner['metadata']['namespace']}.svc.cluster.local"

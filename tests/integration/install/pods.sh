@@ -1,27 +1,21 @@
 #!/bin/bash
-# The pods of the Helm chart, run from the unpacked image with their rendered commands, variables, volumes and probes.
-# Each member has its own network namespace, and a new address after every start. chart.sh tests the Kubernetes side.
+# The pods and Jobs of the Helm chart, run by Podman with their rendered commands, volumes, limits and probes.
+# chart.sh tests the Kubernetes side.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/helm.sh
 . "$repository/tests/lib/helm.sh"
-# shellcheck source=../../lib/image.sh
-. "$repository/tests/lib/image.sh"
-# shellcheck source=../../lib/pod_network.sh
-. "$repository/tests/lib/pod_network.sh"
+# shellcheck source=../../lib/control_plane.sh
+. "$repository/tests/lib/control_plane.sh"
+# shellcheck source=../../lib/engine.sh
+. "$repository/tests/lib/engine.sh"
+# shellcheck source=../../lib/kubelet.sh
+. "$repository/tests/lib/kubelet.sh"
 
-if [ "${PODS_INSIDE:-}" != yes ]; then
-    install_helm # while there is a network
-    rm -r "$work"
-    PODS_INSIDE=yes exec unshare --net --mount "$0" "$@"
-fi
-here=$(cd "$(dirname "$0")" && pwd)
-cd "$work" || exit
+install_helm
+install_control_plane
+engine_start
 name=main-vertx-cluster
-volumes=$work/volumes
-create_pod_network
-
-# ---- the kubelet ----
 
 # render [OPTION…]: new values for the pods that start from now on.
 render() {
@@ -29,37 +23,12 @@ render() {
         >manifests.yaml 2>helm.log || give_up 'the chart is rendered' "$(cat helm.log)"
 }
 
-# describe KIND[/COMPONENT] ORDINAL: writes KIND.json.
-describe() {
-    /usr/bin/python3 "$here/pods.py" manifests.yaml "$1" "$2" "$volumes" >"${1%/*}.json" || give_up "the $1 has a pod"
-}
-
-# start_pod NUMBER [DNS-NAME]: the last digit of NUMBER is its ordinal.
-start_pod() {
-    local run
-    describe StatefulSet $(($1 % 10))
-    connect "$1" "${2:-$(jq -r .dns StatefulSet.json)}"
-    mapfile -t run < <(jq -r '.containers[0].run[]' StatefulSet.json)
-    image_start "pod-$1" --network "/run/netns/pod$started" --volume "$work/hosts:/etc/hosts:ro" "${run[@]}"
-}
-
-# run_job COMPONENT
-run_job() {
-    local container run
-    describe "Job/$1" 0
-    for container in $(jq -r '(.initContainers[]?, .containers[]).name' Job.json); do
-        mapfile -t run < <(jq -r --arg name "$container" \
-            '(.initContainers[]?, .containers[]) | select(.name == $name).run[]' Job.json)
-        image_run --volume "$work/hosts:/etc/hosts:ro" "${run[@]}" || return
-    done
-}
-
 await_pods() {
     local pod kind
     for pod in "$@"; do
         for kind in startup liveness readiness; do
             wait_until "$hang_seconds" probe "$pod" "$kind" ||
-                give_up "pod $pod passes its $kind probe" "$(tail pod-*.log)"
+                give_up "pod $pod passes its $kind probe" "$(recent_logs)"
         done
         ok "pod $pod passes its probes"
     done
@@ -77,7 +46,7 @@ fails() {
 
 # As with kubectl exec.
 admin() {
-    image_exec pod-0 vxc --timeout "${hang_seconds}s" "$@"
+    podman exec pod-0 vxc --timeout "${hang_seconds}s" "$@"
 }
 
 application() {
@@ -127,8 +96,7 @@ equal 'every key of the value config is an option of vxcd' '' "$(comm -23 \
 
 # ---- a new cluster ----
 
-image_build
-image_unpack
+load_image
 cat >values.yaml <<'VALUES'
 image: {repository: vertx-cluster}
 users: {shop: {grants: ["write:shop", 'read:a "b" #c\/d']}}
@@ -136,31 +104,39 @@ config: {election-timeout: 1s}
 backup: {every: 1s, keep: 1000}
 prometheus: {enabled: true}
 VALUES
-# These Secrets need an API server; chart_gitops.sh runs a node with the generated ones.
-vxc -q cert init certs
-mkdir -p "$volumes/Secret/$name-cluster"
-openssl rand -hex 32 >"$volumes/Secret/$name-cluster/secret"
-for pair in node:node admin:admin monitor:monitor.vxc.internal user-shop:shop; do
-    vxc -q cert issue certs "${pair#*:}"
-    cp -r "certs/${pair#*:}" "$volumes/Secret/$name-${pair%:*}"
-done
 render
+
+# The Job creates the Secrets on an API server, which listens on the test's loopback interface.
+step 'start_control_plane && use_namespace shop'
+kubectl create --dry-run=client -o json -f manifests.yaml 2>/dev/null |
+    jq 'select(.kind | test("^(ServiceAccount|Role)"))' | quiet kubectl create -f -
+mkdir account && cp api/apiserver.crt account/ca.crt && kubectl create token "$name-secrets" >account/token
+chmod -R a+rX account
+network=host check 'the Job creates the Secrets' run_job secrets --env KUBERNETES_SERVICE_HOST=127.0.0.1 \
+    --env "KUBERNETES_SERVICE_PORT=$(sed -n 's/.*server:.*://p' "$KUBECONFIG")" \
+    --volume ./account:/var/run/secrets/kubernetes.io/serviceaccount:ro
+kubectl get secrets -o json | jq -r '.items[] | "---", tojson' >>manifests.yaml
+
+use_network 4
 start_pod 0
 start_pod 1
-eventually 'two of three pods wait' grep -q 'discovery waiting' pod-0.log
+eventually 'two of three pods wait' has_logged pod-0 'discovery waiting'
 check 'they pass the startup probe' probe 0 startup
 check 'and the liveness probe' probe 0 liveness
 check 'but are not ready' fails probe 0 readiness
 start_pod 2
 await_pods 0 1 2
 eventually 'they are three voters' has_voters 3
+check_confined pod-0 7400
 
 check 'the Job creates the users' run_job users
 check 'with the grants as written' grep -F 'read:a \"b\" #c\\/d' <(admin user list -o json)
 check 'the application writes' application -n shop map put m k v
 check 'but not in another namespace' grep 'lacks write permission' <(application -n stock map put m k v 2>&1)
+load_debian
+step "printf 'FROM debian:12-slim\nRUN apt-get update && apt-get install -y lmdb-utils\n' | docker build -t lmdb-utils -"
 mdb_dump_has_the_namespace() {
-    image_run_tool mdb_dump --volume "$volumes/data-1-$name-0:/data" -- -p -a /data/state >state.txt &&
+    podman run --rm --user 7400:7400 -v "$volumes/data-1-$name-0:/data" lmdb-utils mdb_dump -p -a /data/state >state.txt &&
         grep -q shop state.txt
 }
 eventually "mdb_dump reads a member's volume from a second container" mdb_dump_has_the_namespace
@@ -168,16 +144,17 @@ equal 'Prometheus can read the metrics' 200 \
     "$(scrape --cert "$(monitor_file .cert.secret)" --key "$(monitor_file .keySecret)")"
 equal 'but not without its certificate' 401 "$(scrape)"
 
-# ---- an upgrade that pins the cluster id, changes a grant and adds two members ----
+# ---- an upgrade that pins the cluster id, changes a grant, limits the CPU and adds two members ----
 
 id=$(cluster_id)
-pinned=(--set-string "clusterId=$id" --set 'users.shop.grants={write:shop,write:stock}')
+pinned=(--set-string "clusterId=$id" --set 'users.shop.grants={write:shop,write:stock}' --set resources.limits.cpu=500m)
 render "${pinned[@]}" --set replicas=5
 start_pod 3
 start_pod 4
 await_pods 3 4
 for pod in 2 1 0; do
-    check "pod $pod stops cleanly" image_stop "pod-$pod"
+    check "pod $pod stops cleanly" stop_container "pod-$pod"
+    equal 'the kernel has limited its memory' 1024Mi "$(limits_of "pod-$pod")"
     check 'the application writes meanwhile' application -n shop counter add restarts 1
     start_pod "$pod"
     await_pods "$pod"
@@ -195,11 +172,12 @@ check 'the primary role moves to the first pod' admin member transfer "$(member_
 for pod in 4 3; do
     check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")"
 done
-image_stop pod-4
-image_stop pod-3
+stop_container pod-4
+stop_container pod-3
+equal 'the kernel has limited their memory and CPU' '1024Mi 500m' "$(limits_of pod-3)"
 render "${pinned[@]}"
 for pod in 2 1 0; do
-    image_stop "pod-$pod"
+    stop_container "pod-$pod"
     start_pod "$pod"
     await_pods "$pod"
 done
@@ -208,11 +186,11 @@ eventually 'three voters remain' has_voters 3
 # ---- a pod loses its volume ----
 
 lost=$(member_id 2)
-image_stop pod-2 KILL
+step 'podman kill pod-2'
 rm -r "$volumes/data-1-$name-2"
 start_pod 2
-wait_until "$hang_seconds" grep -q "discovery waiting.*member remove $lost" pod-2.log ||
-    give_up 'a pod without its data names the member to remove' "$(tail pod-*.log)"
+wait_until "$hang_seconds" has_logged pod-2 "discovery waiting.*member remove $lost" ||
+    give_up 'a pod without its data names the member to remove' "$(recent_logs)"
 check 'the member that a pod without its data names is removed' admin member remove "$lost"
 await_pods 2
 eventually 'the pod is a voter again' has_voters 3
@@ -244,14 +222,21 @@ for source in "$source_claim,restore.file=${backup##*/}" "restore.dataClaim=data
 done
 render --set "storage.generation=2,$source_claim,restore.file=typo.snap"
 check 'a mistyped file fails the check' fails run_job restore-check
-for pod in 0 1 2; do image_stop "pod-$pod" KILL; done
+step 'podman kill pod-0 pod-1 pod-2'
 
-restore 'standard input' 2 restore.file=- <saved.snap
+restore 'standard input' 2 restore.file=- < <(
+    wait_until "$hang_seconds" quiet podman exec job-restore vxc version
+    check_confined job-restore 7400 >confined.txt
+    cat saved.snap
+)
+equal 'it was confined like a member' ok "$(sed 's,^ok .*,ok,' confined.txt)"
 restore "a survivor's data" 3 "restore.dataClaim=data-1-$name-1"
 restore 'a scheduled backup' 4 "$source_claim,restore.file=${backup##*/}"
 check 'and refuses to overwrite the result' fails run_job restore
+equal "the kernel has limited each Job's memory" '128Mi 64Mi 1024Mi 1024Mi' \
+    "$(for job in secrets users restore-check restore; do limits_of "job-$job"; done | xargs)"
 
-family=6
+use_network 6
 render --set storage.generation=4 --set-string "clusterId=$id"
 for pod in 2 1 0; do start_pod "$pod"; done
 await_pods 0 1 2
@@ -280,10 +265,11 @@ has_standbys() {
 }
 release=west render --values west.yaml --set 'replicas=1,expect=1,discover={alone.example},advertise=alone.example:7400'
 start_pod 20 alone.example
-eventually 'a standby site that finds no member creates no cluster' grep -q 'discovery waiting.*cluster.id' pod-20.log
-image_stop pod-20
+eventually 'a standby site that finds no member creates no cluster' has_logged pod-20 'discovery waiting.*cluster.id'
+stop_container pod-20
 release=west render --values west.yaml
 for pod in 0 1; do start_pod "1$pod" "west-vertx-cluster-$pod.west.example"; done
 await_pods 10 11
 eventually 'otherwise its pods join as standbys, with their external addresses' has_standbys
+equal 'nothing was OOM-killed' 0 "$(count_oom_kills)"
 finish
