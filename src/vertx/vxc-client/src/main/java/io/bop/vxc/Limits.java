@@ -142,6 +142,8 @@ public final class Limits {
     public static final int GREET_MS_MAX = 8000;
     /** Time for a step of a TLS handshake that is in a node's queue: the work for a thousand clients. */
     public static final int GREET_QUEUE_MS = 2000;
+    /** Age from which a timed-out handshake through a load balancer is replaced, as it may lead to a hung member. */
+    public static final int GREET_MS_PROXY = 1000;
     /**
      * If there are other endpoints, a server that has not responded to a call for {@code ASK_MS} is pinged, and it is
      * abandoned {@code SILENCE_MS} after the ping. The latter doubles each time the same node is abandoned.

@@ -40,6 +40,7 @@ public final class Router implements ClusterCheck {
     private static final class Place {
         final Endpoint endpoint;
         int failures; // in a row
+        int timeouts; // among those failures
         int turn; // which of its addresses comes first: another one after each that did not do
         long dueMs; // not to be tried before
         boolean queued; // the TLS handshake of the last attempt still waits there
@@ -177,8 +178,16 @@ public final class Router implements ClusterCheck {
 
     /** Doubles with each failure. A detour starts at {@code detourMs}, or doubles once if the client needs it. */
     private long timeoutMs(long firstMs, long detourMs) {
-        long ms = firstMs << Math.min(at.failures, 4);
+        long ms = firstMs << Math.min(isProxy(at.endpoint) ? at.timeouts : at.failures, 4);
         return isDetour() ? Math.min(ms, detours.timeoutMs(needsRedirect() ? 2 * firstMs : detourMs)) : ms;
+    }
+
+    /**
+     * Whether this endpoint may lead to a different member on each connection. Its quick failures do not extend its
+     * timeouts, or one connection to a hung member could outlast the session.
+     */
+    public boolean isProxy(Endpoint endpoint) {
+        return proxied && places.indexOf(find(endpoint)) < givenCount;
     }
 
     /** Whether the current address bypasses the client's load balancer, and may never be reachable. */
@@ -211,6 +220,11 @@ public final class Router implements ClusterCheck {
         long searchedMs = searchBeganMs == NEVER ? 0 : Math.max(openedMs - searchBeganMs, 0);
         return ageMs < Limits.KEPT_MS_MAX && (reachability.direct || namesOtherEndpoint(primary)
                 || primary.isEmpty() && (givenCount > 1 || ageMs < Limits.KEPT_MS_MIN + 4 * searchedMs));
+    }
+
+    /** Like {@link #mayKeep}, for a connection whose TLS handshake is unanswered. */
+    public boolean mayKeepHandshake(Endpoint endpoint, long openedMs, long nowMs) {
+        return mayKeep("", openedMs, nowMs) && (!isProxy(endpoint) || nowMs - openedMs < Limits.GREET_MS_PROXY);
     }
 
     /** Whether this is the address of a configured endpoint other than the current one. */
@@ -352,6 +366,7 @@ public final class Router implements ClusterCheck {
     public void found() {
         reachability.attempted(at.endpoint, true);
         at.failures = 0;
+        at.timeouts = 0;
         at.dueMs = 0;
         detours.served();
         searchBeganMs = NEVER;
@@ -434,10 +449,11 @@ public final class Router implements ClusterCheck {
         boolean shortened = isDetour() && !needsRedirect();
         if (silent && hasOthers() && !shortened) { // the next attempt costs time again: the others come first
             delayMs = Limits.RECONNECT_MS_MAX;
-        } else if (proxied && !isLearned()) {
+        } else if (isProxy(at.endpoint)) {
             delayMs = Math.min(delayMs, detours.retryMsMax());
         }
         at.failures++;
+        at.timeouts += silent ? 1 : 0;
         at.turn = nextTurn();
         at.dueMs = nowMs + chance(delayMs / 2, delayMs);
         Endpoint follower = at.queued ? redirect.followerOf(at.endpoint) : null;
@@ -454,6 +470,7 @@ public final class Router implements ClusterCheck {
             times = Limits.SEARCH_LAZY_TIMES;
         }
         at.failures = 0;
+        at.timeouts = 0;
         at.turn = nextTurn(); // behind its name there may be another node
         at.dueMs = nowMs + chance((long) times * Limits.SEARCH_MS_MIN, (long) times * Limits.SEARCH_MS_MAX);
     }

@@ -452,7 +452,7 @@ public final class Connection {
     private void leaveAddress(VxcError why, String text, long nowMs) {
         router.reachability().attempted(router.place(), link != null && entry.isAccepted());
         if (why == VxcError.ETIMEOUT && greeting) {
-            keepLink("", nowMs);
+            keepLinkIf(router.mayKeepHandshake(router.place(), entry.openedMs, nowMs));
             router.setQueued(link == null);
         }
         if (left == 0) {
@@ -549,7 +549,7 @@ public final class Connection {
         // A node that accepts the connection may be overloaded, and probes would add to the cluster's load.
         boolean unreachable = why == VxcError.ETIMEOUT && connecting && !greeting;
         if (core.mayKeep()) {
-            keepLink(primary, nowMs);
+            keepLinkIf(router.mayKeep(primary, entry.openedMs, nowMs));
         }
         closeLink(why == VxcError.ETIMEOUT);
         endAttempt();
@@ -581,8 +581,8 @@ public final class Connection {
         drop(why.error(), isDenial(why.error()) ? why.text() : why.getMessage(), nowMs);
     }
 
-    private void keepLink(String primary, long nowMs) {
-        if (router.mayKeep(primary, entry.openedMs, nowMs) && kept.add(entry)) {
+    private void keepLinkIf(boolean allowed) {
+        if (allowed && kept.add(entry)) {
             link = null;
         }
     }

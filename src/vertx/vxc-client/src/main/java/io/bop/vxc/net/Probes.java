@@ -41,6 +41,7 @@ final class Probes {
         private ByteBuffer[] output = {};
         private boolean waiting; // for the reply to a hello
         private int failures;
+        private int timeouts; // among those failures
         private long tlsDueMs; // the timeout of the current attempt once it has reached the TLS handshake
         private long dueMs; // the next attempt or hello, or the timeout of the current one
 
@@ -62,8 +63,8 @@ final class Probes {
                     exchange(nowMs);
                 } else if (link != null && link.isGreeting()) {
                     router.reachability().attempted(endpoint, true);
-                    dueMs = router.mayKeep("", entry.openedMs, nowMs) ? Math.max(tlsDueMs, nowMs + Limits.GREET_MS)
-                            : tlsDueMs;
+                    dueMs = router.mayKeepHandshake(endpoint, entry.openedMs, nowMs)
+                            ? Math.max(tlsDueMs, nowMs + Limits.GREET_MS) : tlsDueMs;
                 }
                 if (link != null && nowMs >= dueMs) {
                     throw VxcException.failed(VxcError.ETIMEOUT, "the server is not responding");
@@ -91,7 +92,8 @@ final class Probes {
                 throw new IOException("cannot resolve the host name " + endpoint.host);
             }
             revision = credentials.revision();
-            long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << Math.min(failures, 4), Limits.GREET_MS_MAX);
+            int doublings = Math.min(router.isProxy(endpoint) ? timeouts : failures, 4);
+            long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << doublings, Limits.GREET_MS_MAX);
             tlsDueMs = nowMs + timeoutMs;
             dueMs = nowMs + Math.min(timeoutMs, core.attemptCapMs());
             InetSocketAddress address = new InetSocketAddress(found[failures % found.length], endpoint.port);
@@ -127,6 +129,7 @@ final class Probes {
         private void fail(VxcException why, long nowMs) {
             router.reachability().attempted(endpoint, link != null && entry.isAccepted());
             Connection.close(release(nowMs), why.error() == VxcError.ETIMEOUT);
+            timeouts += why.error() == VxcError.ETIMEOUT ? 1 : 0;
             failure = why;
         }
 

@@ -122,6 +122,27 @@ class LoadBalancerTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, false", "2, false", "0, true", "2, true"})
+    void aHungMemberBehindTheLoadBalancerDoesNotHoldTheClient(int standbys, boolean fallsBackToFollowers) {
+        start(Obstacle.DROPPED);
+        world.addSite("b", standbys, 1).forEach(standby -> standby.blackholed = true);
+        openSession();
+        Node hung = world.primary;
+        hung.closeConnections();
+        hung.queuesHandshakes = true;
+        world.primary = null;
+        balancer.backend = () -> fallsBackToFollowers ? members.get(1) : null;
+        world.pass(2500);
+        world.primary = members.get(2);
+        balancer.backend = () -> {
+            balancer.backend = () -> world.primary;
+            return hung;
+        };
+        world.until(client.core::isReady, 4000);
+        assertEquals(Collections.singletonList("opened"), client.told);
+    }
+
+    @ParameterizedTest
     @CsvSource({"1, 100", "40, 1200", "150, 5000"})
     void reachableMembersReplaceAnEndpointThatHasFailed(long delayMs, long resumeMsMax) {
         start(delayMs);
