@@ -74,6 +74,8 @@ int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *er
 {
     char groups[] = EXTERNAL_GROUPS;
 
+    /* A proxy may omit close_notify. Truncated JSON is detected anyway. */
+    (void)SSL_CTX_set_options(context->ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
     return SSL_CTX_set_min_proto_version(context->ssl, TLS1_2_VERSION) == 1 &&
                    SSL_CTX_set1_groups_list(context->ssl, groups) == 1
                ? 0

@@ -142,6 +142,13 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
     return 0;
 }
 
+struct ssl_st *vxc_tls_stream_share(struct vxc_tls_stream *stream)
+{
+    SSL_set_bio(stream->ssl, NULL, NULL);
+    (void)SSL_up_ref(stream->ssl); /* an atomic increment */
+    return stream->ssl;
+}
+
 void vxc_tls_stream_free(struct vxc_tls_stream *stream)
 {
     if (stream != NULL) {

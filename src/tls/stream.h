@@ -75,4 +75,8 @@ bool vxc_tls_stream_key(const struct vxc_tls_stream *stream, char text[VXC_TLS_F
 bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,
                             uint8_t binding[VXC_TLS_BINDING_SIZE]);
 
+/* Returns a reference to the SSL object of a new stream, for another library that performs the I/O
+ * and frees it. The stream must outlive that I/O, and only reports vxc_tls_stream_problem(). */
+struct ssl_st *vxc_tls_stream_share(struct vxc_tls_stream *stream);
+
 #endif

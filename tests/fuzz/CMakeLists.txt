@@ -25,5 +25,4 @@ foreach(source ${targets})
     vxc_add_test(fuzzing.${name} TIER search PRESET fuzz SINGLE_CASE SLOTS 3 TIMEOUT 604800
         COMMAND tests/fuzz/run ${name})
 endforeach()
-target_sources(fuzz_response PRIVATE ${PROJECT_SOURCE_DIR}/tools/vxc/kubernetes/response.c)
 vxc_add_build(fuzz fuzz_targets)

@@ -15,7 +15,7 @@ vxc_layer(cli
         doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c
         doctor/doctor_memory.c doctor/doctor_place.c
         import/capacity.c import/input.c import/permission.c import/size_table.c
-        kubernetes/https.c kubernetes/provision.c kubernetes/response.c kubernetes/secrets.c
+        kubernetes/https.c kubernetes/provision.c kubernetes/secrets.c
         load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
         shell/shell.c shell/shell_history.c shell/shell_line.c shell/shell_place.c
@@ -31,7 +31,7 @@ vxc_layer(cli
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
-    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT)
+    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT PkgConfig::EVENT)
 if(VXC_SANITIZE)
     target_compile_options(vxc_cli PRIVATE -O0) # optimizing it takes longer than the tests spend in it
 endif()

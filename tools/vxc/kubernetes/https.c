@@ -2,170 +2,182 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "client/endpoint.h"
 #include "tls/stream.h"
+#include "tools/vxc/text/text.h"
 
 #include <errno.h>
-#include <poll.h>
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/bufferevent_ssl.h>
+#include <event2/event.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-struct connection {
-    int fd;
-    uint64_t deadline_ms;
-    struct vxc_tls_stream *tls;
-    struct vxc_buffer out; /* TLS records to send */
-    struct vxc_slice in;   /* the unread part of `received` */
-    uint8_t received[VXC_TLS_RECORD_SIZE_MAX];
-    bool is_closed; /* by the server, in an orderly way */
+struct exchange {
+    struct event_base *base;
+    struct vxc_http_response *response; /* status 0 = none */
+    bool is_invalid;
 };
 
-/* ---- the socket ---- */
-
-static int await(const struct connection *c, short events, struct vxc_error *err)
+static int remaining_ms(const struct vxc_https_request *r)
 {
-    struct pollfd poller = {.fd = c->fd, .events = events};
-    const uint64_t now_ms = vxc_clock_now_ms();
-
-    return now_ms < c->deadline_ms && poll(&poller, 1, (int)(c->deadline_ms - now_ms)) != 0
-               ? 0
-               : vxc_error_set(err, VXC_ECLOSED, "the request timed out");
+    return (int)(r->deadline_ms - vxc_min_u64(r->deadline_ms, vxc_clock_now_ms()));
 }
 
-static int check_errno(struct vxc_error *err)
+/* libevent tries only the first address of a name, and cannot use an existing connection. So it gets
+ * the address that has just accepted one. */
+static int find_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
+                        struct vxc_error *err)
 {
-    return errno == EAGAIN || errno == EINTR
-               ? 0
-               : vxc_error_set(err, VXC_ECLOSED, "%s", strerror(errno));
+    union vxc_address peer;
+    socklen_t size = sizeof peer;
+    struct vxc_error cause;
+    int fd;
+
+    if (vxc_endpoint_connect(r->server, &fd, &cause) != 0) {
+        return vxc_error_set(err, VXC_ECLOSED, "%s", cause.text);
+    }
+    int failure = vxc_connect_result(fd, remaining_ms(r));
+
+    if (failure == 0 &&
+        (getpeername(fd, &peer.any, &size) != 0 ||
+         getnameinfo(&peer.any, size, host, NI_MAXHOST, NULL, 0, NI_NUMERICHOST) != 0)) {
+        failure = ECONNRESET;
+    }
+    (void)close(fd); /* nothing was written */
+    return failure == 0 ? 0
+                        : vxc_error_set(err, VXC_ECLOSED, "%s",
+                                        strerror(failure == EINPROGRESS ? ETIMEDOUT : failure));
 }
 
-static int flush(struct connection *c, struct vxc_error *err)
+static void on_error(enum evhttp_request_error error, void *data)
 {
-    int rv = 0;
+    struct exchange *x = data;
 
-    for (size_t sent = 0; rv == 0 && sent < c->out.size;) {
-        rv = await(c, POLLOUT, err);
-        if (rv == 0) {
-            const ssize_t size = send(c->fd, c->out.data + sent, c->out.size - sent, MSG_NOSIGNAL);
+    x->is_invalid = error == EVREQ_HTTP_INVALID_HEADER || error == EVREQ_HTTP_DATA_TOO_LONG;
+}
 
-            rv = size < 0 ? check_errno(err) : 0;
-            sent += size < 0 ? 0 : (size_t)size;
+static void on_response(struct evhttp_request *response, void *data)
+{
+    struct exchange *x = data;
+    struct evbuffer *input = response != NULL ? evhttp_request_get_input_buffer(response) : NULL;
+
+    if (input != NULL && vxc_buffer_append(&x->response->body, evbuffer_pullup(input, -1),
+                                           evbuffer_get_length(input)) == 0) {
+        const char *delay =
+            evhttp_find_header(evhttp_request_get_input_headers(response), "Retry-After");
+        uint64_t delay_s;
+
+        x->response->status = (unsigned)evhttp_request_get_response_code(response);
+        if (delay != NULL && vxc_text_u64(delay, &delay_s) == 0) {
+            x->response->retry_after_s = (uint32_t)vxc_min_u64(delay_s, UINT32_MAX);
         }
     }
-    vxc_buffer_clear(&c->out);
-    return rv;
+    (void)event_base_loopbreak(x->base);
 }
 
-/* Sends c->out, and then refills c->in. */
-static int transfer(struct connection *c, struct vxc_error *err)
+static bool add_header(struct evhttp_request *to, const char *name, const char *value)
 {
-    int rv = c->is_closed ? vxc_error_set(err, VXC_ECLOSED, "the server closed the connection")
-                          : flush(c, err);
-
-    rv = rv != 0 ? rv : await(c, POLLIN, err);
-    if (rv != 0) {
-        return rv;
-    }
-    const ssize_t size = recv(c->fd, c->received, sizeof c->received, 0);
-
-    c->is_closed = size == 0;
-    c->in = vxc_slice(c->received, size < 0 ? 0 : (size_t)size);
-    return size < 0 ? check_errno(err) : 0;
+    return evhttp_add_header(evhttp_request_get_output_headers(to), name, value) == 0;
 }
 
-/* ---- TLS ---- */
-
-static int handshake(struct connection *c, struct vxc_error *err)
-{
-    int rv = vxc_tls_shake(c->tls, &c->in, &c->out, err);
-
-    while (rv == VXC_EBUSY) {
-        rv = transfer(c, err);
-        rv = rv != 0 ? rv : vxc_tls_shake(c->tls, &c->in, &c->out, err);
-    }
-    return rv != 0 && vxc_tls_stream_problem(c->tls)[0] != '\0'
-               ? vxc_error_prefix(err, "the server's certificate is not trusted")
-               : rv;
-}
-
-/* Consumes all of c->in. */
-static int decrypt(struct connection *c, struct vxc_buffer *text, struct vxc_error *err)
-{
-    size_t size;
-    int rv;
-
-    do {
-        if (vxc_buffer_reserve(text, VXC_TLS_RECORD_SIZE_MAX) != 0) {
-            return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-        }
-        rv = vxc_tls_open(c->tls, &c->in, text->data + text->size, VXC_TLS_RECORD_SIZE_MAX, &size,
-                          err);
-        text->size += size;
-    } while (rv == 0 && size > 0);
-    c->is_closed = c->is_closed || rv == VXC_ECLOSED;
-    return rv == VXC_ECLOSED ? 0 : rv;
-}
-
-/* ---- HTTP ---- */
-
-static int queue_request(struct connection *c, const struct vxc_https_request *r,
-                         struct vxc_error *err)
+static bool fill(struct evhttp_request *out, const struct vxc_https_request *r)
 {
     char host[VXC_ENDPOINT_TEXT_SIZE];
-    char *text;
-    int rv;
+    char length[24]; /* libevent adds none for PATCH */
+    char *bearer = vxc_format("Bearer %s", r->token);
+    bool is_filled;
 
     vxc_endpoint_format(r->server, host);
-    text =
-        vxc_format("%s %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: vxc\r\nConnection: close\r\n"
-                   "Authorization: Bearer %s\r\nAccept: application/json\r\n"
-                   "Content-Type: %s\r\nContent-Length: %zu\r\n\r\n%s",
-                   r->method, r->path, host, r->token, r->content_type, strlen(r->body), r->body);
-    rv = text == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-                      : vxc_tls_seal(c->tls, vxc_slice_of_string(text), &c->out, err);
-    vxc_free(text);
-    return rv;
+    (void)snprintf(length, sizeof length, "%zu", strlen(r->body));
+    is_filled = bearer != NULL && add_header(out, "Host", host) &&
+                add_header(out, "User-Agent", "vxc") && add_header(out, "Authorization", bearer) &&
+                add_header(out, "Accept", "application/json") &&
+                add_header(out, "Content-Type", r->content_type) &&
+                add_header(out, "Content-Length", length) &&
+                evbuffer_add(evhttp_request_get_output_buffer(out), r->body, strlen(r->body)) == 0;
+    vxc_free(bearer);
+    return is_filled;
 }
 
-static int read_response(struct connection *c, struct vxc_buffer *text,
-                         struct vxc_http_response *response, struct vxc_error *err)
+/* False for lack of memory. */
+static bool run(struct exchange *x, struct evhttp_connection *connection,
+                const struct vxc_https_request *r)
 {
-    int rv = decrypt(c, text, err);
+    const long ms = remaining_ms(r);
+    const struct timeval timeout = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
+    struct evhttp_request *out = evhttp_request_new(on_response, x);
 
-    while (rv == 0 && text->size <= VXC_HTTPS_RESPONSE_SIZE_MAX) {
-        rv = vxc_http_response_parse(vxc_buffer_slice(text), c->is_closed, response);
-        if (rv != VXC_EBUSY) {
-            return rv == 0 ? 0
-                           : vxc_error_set(err, rv,
-                                           rv == VXC_ENOMEM ? "out of memory"
-                                                            : "the response is not valid HTTP");
-        }
-        rv = transfer(c, err);
-        rv = rv != 0 ? rv : decrypt(c, text, err);
+    if (out == NULL) {
+        return false;
     }
-    return rv != 0 ? rv
-                   : vxc_error_set(err, VXC_EPROTO, "the response exceeds %d bytes",
-                                   VXC_HTTPS_RESPONSE_SIZE_MAX);
+    if (!fill(out, r) || event_base_loopexit(x->base, &timeout) != 0) {
+        evhttp_request_free(out);
+        return false;
+    }
+    evhttp_request_set_error_cb(out, on_error);
+    evhttp_connection_set_max_headers_size(connection, VXC_HTTPS_RESPONSE_SIZE_MAX);
+    evhttp_connection_set_max_body_size(connection, VXC_HTTPS_RESPONSE_SIZE_MAX);
+    if (evhttp_make_request(connection, out, r->method, r->path) == 0) {
+        (void)event_base_dispatch(x->base); /* a failure leaves no status */
+    }
+    return true;
+}
+
+static int explain_failure(const struct exchange *x, const struct vxc_tls_stream *tls,
+                           struct vxc_error *err)
+{
+    if (vxc_tls_stream_problem(tls)[0] != '\0') {
+        return vxc_error_set(err, VXC_EPROTO, "the server's certificate is not trusted: %s",
+                             vxc_tls_stream_problem(tls));
+    }
+    if (x->is_invalid) {
+        return vxc_error_set(err, VXC_EPROTO, "the response is not valid HTTP, or exceeds %d bytes",
+                             VXC_HTTPS_RESPONSE_SIZE_MAX);
+    }
+    return vxc_error_set(err, VXC_ECLOSED,
+                         event_base_got_exit(x->base) ? "the request timed out"
+                                                      : "the TLS connection failed or was closed");
 }
 
 int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_response *response,
                        struct vxc_error *err)
 {
-    struct connection c = {.deadline_ms = r->deadline_ms};
-    struct vxc_buffer text = {0};
-    struct vxc_error cause;
-    int rv;
+    struct exchange x = {.response = response};
+    struct evhttp_connection *connection = NULL;
+    struct bufferevent *stream = NULL;
+    struct vxc_tls_stream *tls = NULL;
+    char host[NI_MAXHOST];
+    int rv = find_address(r, host, err);
 
-    if (vxc_endpoint_connect(r->server, &c.fd, &cause) != 0) {
-        return vxc_error_set(err, VXC_ECLOSED, "%s", cause.text);
+    rv = rv != 0 ? rv : vxc_tls_stream_create(r->tls, r->server->host, &tls, err);
+    if (rv != 0) {
+        return rv;
     }
-    rv = vxc_tls_stream_create(r->tls, r->server->host, &c.tls, err);
-    rv = rv != 0 ? rv : handshake(&c, err);
-    rv = rv != 0 ? rv : queue_request(&c, r, err);
-    rv = rv != 0 ? rv : read_response(&c, &text, response, err);
-    vxc_buffer_free(&text);
-    vxc_buffer_free(&c.out);
-    vxc_tls_stream_free(c.tls);
-    (void)close(c.fd); /* the outcome is already decided */
+    x.base = event_base_new();
+    if (x.base != NULL) { /* each takes over the one before */
+        stream = bufferevent_openssl_socket_new(x.base, -1, vxc_tls_stream_share(tls),
+                                                BUFFEREVENT_SSL_CONNECTING,
+                                                BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);
+    }
+    if (stream != NULL) {
+        connection = evhttp_connection_base_bufferevent_new(
+            x.base, NULL, stream, host, (uint16_t)strtoul(r->server->port, NULL, 10));
+    }
+    if (connection == NULL || !run(&x, connection, r)) {
+        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory"); /* the command exits */
+    } else if (response->status == 0) {
+        rv = explain_failure(&x, tls, err);
+    }
+    if (connection != NULL) {
+        evhttp_connection_free(connection);
+        event_base_free(x.base);
+    }
+    vxc_tls_stream_free(tls);
     return rv;
 }

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,14 +35,15 @@ enum {
 
 struct operation {
     const char *verb; /* for messages */
-    const char *method;
+    enum evhttp_cmd_type method;
     const char *content_type;
     bool has_name; /* in its path */
 };
 
-static const struct operation get = {"read", "GET", "application/json", true};
-static const struct operation create = {"create", "POST", "application/json", false};
-static const struct operation update = {"update", "PATCH", "application/merge-patch+json", true};
+static const struct operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
+static const struct operation create = {"create", EVHTTP_REQ_POST, "application/json", false};
+static const struct operation update = {"update", EVHTTP_REQ_PATCH, "application/merge-patch+json",
+                                        true};
 
 static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
 {
@@ -91,6 +93,7 @@ int vxc_secrets_open(struct vxc_secrets *s, const struct vxc_cli *cli, const cha
     *s = (struct vxc_secrets){.cli = cli,
                               .namespace = namespace,
                               .deadline_ms = vxc_clock_now_ms() + vxc_min_u64(timeout_ms, INT_MAX)};
+    (void)signal(SIGPIPE, SIG_IGN); /* a write to a reset connection is retried */
     rv = find_server(&s->server, err);
     rv = rv != 0 ? rv : read_token(s, directory, err);
     rv = rv != 0 ? rv : vxc_tls_context_create(directory, VXC_TLS_CLIENT, &s->tls, err);
