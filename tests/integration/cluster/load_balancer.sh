@@ -10,45 +10,6 @@
 . "$repository/tests/lib/balancer.sh"
 cd "$work" || exit
 
-{
-    mount -t tmpfs tmpfs /run && ip -batch - <<<'link set lo up
-        address add 10.0.0.1/24 dev lo
-        netns add outside
-        link add front up type veth peer name eth0 netns outside
-        address add 10.1.0.1/24 dev front' && ip -n outside -batch - <<<'link set lo up
-        link set eth0 up
-        address add 10.1.0.2/24 dev eth0
-        neighbor add 10.1.0.9 lladdr 02:00:00:00:00:09 dev eth0
-        route add 10.0.0.0/24 via 10.1.0.9'
-} || give_up 'the test has its own network' 'it needs root and ip'
-outside=(nsenter --net=/run/netns/outside)
-(umask 077 && openssl rand -hex 32 >secret)
-vxc -q cert init certs || give_up 'the certificates are created'
-export VERTX_CLUSTER_CLIENT_TLS=$work/certs/admin VERTX_CLUSTER_ENDPOINTS=10.1.0.1:7400
-use_hang_timeout
-
-start() {
-    member_ports[$1]=7400
-    member_start "$1" --host "10.0.0.$1" --admin "10.0.0.$1:7480" --secret-file secret --tls certs/node --require-auth \
-        --initial-cluster 1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400 --election-timeout 2s
-}
-
-# passes ID PATH
-passes() {
-    curl --noproxy '*' -fsk --max-time 2 -o /dev/null "https://10.0.0.$1:7480/$2"
-}
-
-# shellcheck disable=SC2317 # called by wait_until
-has_one_primary() {
-    primary=$(for id in 1 2 3; do ! passes $id primaryz || echo $id; done)
-    [[ $primary = [123] ]] && follower=$((primary % 3 + 1)) other=$(((primary + 1) % 3 + 1))
-}
-
-settle() {
-    for id in 1 2 3; do wait_until "$hang_seconds" passes $id startupz; done
-    wait_until "$hang_seconds" has_one_primary || give_up 'one member passes /primaryz'
-}
-
 # prints STATUS TEXT ARGUMENT…: of vxc on the outside.
 # shellcheck disable=SC2317 # called by wait_until
 prints() {
@@ -61,8 +22,7 @@ reports() {
     if wait_until "$hang_seconds" prints "${@:2}"; then ok "$1"; else not_ok "$1" "$(head -c 3000 output)"; fi
 }
 
-for id in 1 2 3; do start $id; done
-settle
+create_hidden_cluster --election-timeout 2s
 equal 'only the primary passes /primaryz' "$primary" "$(vxc -e 10.0.0.1:7400 status -o json | jq .primary_id)"
 
 # ---- HAProxy ----
