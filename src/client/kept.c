@@ -29,7 +29,7 @@ void vxc_kept_close(struct vxc_client *client)
 bool vxc_kept_add(struct vxc_client *client, int why)
 {
     const bool in_handshake = client->tls.shaking;
-    const char *primary = in_handshake ? "" : vxc_core_primary_address(client->core);
+    const char *primary = in_handshake ? NULL : vxc_core_primary_address(client->core);
     const bool is_idle = in_handshake ? why == VXC_ETIMEOUT : vxc_core_may_keep(client->core);
 
     if (!is_idle || client->kept.count == VXC_CLIENT_KEPT_MAX || vxc_tunnel_has_output(client) ||

@@ -264,6 +264,9 @@ bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, u
     if (age_ms >= VXC_CLIENT_KEPT_MS_MAX || VXC_PLANTED(search_reconnects)) {
         return false;
     }
+    if (primary == NULL) { /* the load balancer may have chosen a node that hangs */
+        return router->is_direct || router->given_count > 1 || router->at >= router->given_count;
+    }
     return router->is_direct || names_other_endpoint(router, primary) ||
            (primary[0] == '\0' &&
             (router->given_count > 1 || age_ms < VXC_CLIENT_KEPT_MS_MIN + 4 * searched_ms));

@@ -97,7 +97,7 @@ size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
 bool vxc_router_has_others(const struct vxc_router *router);
 
 /* May a connection to the current place be kept for the next attempt? `primary` is the address that
- * the node has named, or "". */
+ * the node has named, "" if none, or NULL if its TLS handshake has timed out. */
 bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
                          uint64_t now_ms);
 

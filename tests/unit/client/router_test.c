@@ -352,6 +352,18 @@ static void a_load_balancer_is_retried_between_unreachable_members(void **state)
     }
 }
 
+static void an_unanswered_handshake_is_not_kept_at_a_load_balancer(void **state)
+{
+    struct vxc_router r = make("h:1");
+
+    (void)state;
+    vxc_router_refused(&r, 1000, "");
+    assert_true(vxc_router_may_keep(&r, "", 4000, 6000));
+    assert_false(vxc_router_may_keep(&r, NULL, 4000, 6000));
+    learn(&r, (const char *[]){"h:1", "h:2", NULL});
+    assert_true(vxc_router_may_keep(&r, NULL, 4000, 6000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,6 +381,7 @@ int main(void)
         cmocka_unit_test(members_are_learned_and_forgotten_and_the_present_place_kept),
         cmocka_unit_test(no_more_members_are_learned_than_there_is_room_for),
         cmocka_unit_test(a_load_balancer_is_retried_between_unreachable_members),
+        cmocka_unit_test(an_unanswered_handshake_is_not_kept_at_a_load_balancer),
         cmocka_unit_test(a_fixed_one_goes_only_where_it_was_told),
         cmocka_unit_test(only_a_given_endpoint_changes_the_cluster),
         cmocka_unit_test(a_primary_is_unreachable_only_while_a_follower_names_it),
