@@ -13,6 +13,10 @@ final class ServerWarning {
     /** These make vxcd a cluster member without server.discover. */
     private static final List<String> CLUSTER_VARIABLES = Arrays.asList("VERTX_CLUSTER_INITIAL_CLUSTER",
             "VERTX_CLUSTER_JOIN");
+    /** What an application still has if only its dependency on another cluster manager was replaced. */
+    private static final List<String> FORMER_SETTINGS = Arrays.asList("cluster.xml", "infinispan.xml", "ignite.json",
+            "ignite.xml", "zookeeper.json", "vertx.hazelcast.config", "vertx.infinispan.config", "vertx.jgroups.config",
+            "vertx.zookeeper.config");
     /** Names are not resolved: a machine's name is meant for others, even if /etc/hosts maps it to loopback. */
     private static final Pattern LOOPBACK = Pattern.compile(
             "(?i)(.+[.]|ip6-)?localhost([.]localdomain)?[.]?|127[.][0-9.]+|\\[?[0:]+:0*1(%\\w+)?]?");
@@ -34,6 +38,12 @@ final class ServerWarning {
         String evidence = isAloneByDefault() ? container.evidence() : null;
         if (evidence != null) {
             warnAlone("in a container (" + evidence + ")");
+        }
+        for (String name : FORMER_SETTINGS) {
+            if (isAloneByDefault()
+                    && (System.getProperty(name) != null || ServerWarning.class.getResource("/" + name) != null)) {
+                warnAlone("and ignores " + name + ", which configures another cluster manager");
+            }
         }
         String storage = server.isMember() ? container.temporaryStorage(data) : null;
         if (storage != null) {

@@ -72,6 +72,16 @@ class ServerWarningTest {
         assertWarned(variable);
     }
 
+    @Test
+    void theSettingsOfAnotherManagerRevealACluster() {
+        System.setProperty("vertx.hazelcast.config", "production.xml");
+        try {
+            assertWarned("ignores vertx.hazelcast.config");
+        } finally {
+            System.clearProperty("vertx.hazelcast.config");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {".dockerenv", "run/.containerenv"})
     void aFileRevealsAContainer(String file) throws IOException {
