@@ -29,8 +29,8 @@ static int remaining_ms(const struct vxc_https_request *r)
     return (int)(r->deadline_ms - vxc_min_u64(r->deadline_ms, vxc_clock_now_ms()));
 }
 
-/* libevent tries only the first address of a name, and cannot use an existing connection. So it gets
- * the address that has just accepted one. */
+/* libevent tries only the first address of a name, and cannot use an existing connection. So it
+ * gets the address that has just accepted one. */
 static int find_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
                         struct vxc_error *err)
 {

@@ -27,8 +27,9 @@ struct vxc_http_response {
     struct vxc_buffer body; /* owned */
 };
 
-/* The caller zeroes *response, and frees response->body in any case. VXC_ECLOSED: the connection failed or timed out, and
- * the request may have been executed; VXC_EPROTO: a TLS or HTTP error; VXC_ENOMEM. */
+/* The caller zeroes *response, and frees its body in any case. VXC_ECLOSED: the connection failed
+ * or timed out, and the request may have been executed; VXC_EPROTO: an untrusted server or an HTTP
+ * error; VXC_ENOMEM. */
 int vxc_https_exchange(const struct vxc_https_request *request, struct vxc_http_response *response,
                        struct vxc_error *err);
 

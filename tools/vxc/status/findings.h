@@ -18,8 +18,8 @@ struct vxc_finding_text vxc_finding_text(const struct vxc_finding *finding);
 json_t *vxc_findings_json(const struct vxc_diagnosis *diagnosis, enum vxc_severity min,
                           enum vxc_severity max);
 
-/* Prints the findings of these checks or rules (separated by spaces; NULL = all) as warnings. Returns
- * VXC_EXIT_INTEGRITY if the nodes do not form one cluster, else 0. */
+/* Prints the findings of these checks or rules (separated by spaces; NULL = all) as warnings.
+ * Returns VXC_EXIT_INTEGRITY if the nodes do not form one cluster, else 0. */
 int vxc_findings_warn(const struct vxc_diagnosis *diagnosis, const char *checks);
 
 /* Prints the value as one line and releases it. Returns 0, or an exit status after a message. */

@@ -148,7 +148,7 @@ static unsigned write_started(struct admin *a, const struct request *request)
     return a->has_started ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
 }
 
-/* Independent of readiness: no other member can serve the clients of a primary that is not ready. */
+/* Independent of readiness: no other member can serve the clients of an unready primary. */
 static unsigned write_primary(struct admin *a, const struct request *request)
 {
     (void)request;
