@@ -1,6 +1,7 @@
 #include "notify.h"
 
 #include "base/clock.h"
+#include "base/json_view.h"
 #include "base/logger.h"
 #include "base/memory.h"
 #include "base/order.h"
@@ -118,6 +119,18 @@ static bool tell(const char *message)
 
 /* ---- what is told ---- */
 
+static bool has_cluster_conflict(struct vxc_node *node)
+{
+    struct vxc_buffer status = {0};
+    double delay_s;
+    const bool has_conflict =
+        vxc_node_probe(node, &status, &delay_s, NULL) == 0 &&
+        vxc_json_get_integer(vxc_buffer_slice(&status), "cluster_conflicts") > 0;
+
+    vxc_buffer_free(&status);
+    return has_conflict;
+}
+
 /* Asks the loop, and waits until it answers. */
 static void describe(const struct notify *n, char line[STATUS_MAX])
 {
@@ -135,7 +148,8 @@ static void describe(const struct notify *n, char line[STATUS_MAX])
                             " other members",
                             stats.peers_connected, stats.members - 1);
     }
-    (void)snprintf(line, STATUS_MAX, "%s%s%s, node %" PRIu64 " of %" PRIu64 ", %.100s",
+    (void)snprintf(line, STATUS_MAX, "%s%s%s%s, node %" PRIu64 " of %" PRIu64 ", %.100s",
+                   has_cluster_conflict(n->node) ? "cluster conflict (see vxc check); " : "",
                    is_unready ? why.text : "", is_unready ? "; " : "", stats.role, stats.node_id,
                    stats.members, vxc_node_address(n->node));
 }

@@ -156,6 +156,19 @@ check 'a socket in no folder is as good' wait_until "$hang_seconds" more_than 0 
 node_stop
 equal "a watchdog of another process isn't fed" 0 "$(count 'WATCHDOG=1$')"
 
+# Two machines were written to before they got the cluster's configuration.
+listen "$work/conflict"
+mapfile -t ports < <(free_ports 2)
+for port in "${ports[@]}"; do
+    node_start "$work/used-$port" --port "$port"
+    vxc -q --timeout "${hang_seconds}s" map put m k v
+    node_stop
+    vxcd --data "$work/used-$port" --port "$port" --expect 3 \
+        --discover "127.0.0.1:${ports[0]},127.0.0.1:${ports[1]}" >"$work/used-$port.log" 2>&1 &
+    at_exit "{ kill -9 $! && wait $!; } 2>/dev/null"
+done
+check 'the status reports a cluster conflict' wait_until "$hang_seconds" more_than 0 'STATUS=cluster conflict'
+
 export NOTIFY_SOCKET=$work/nobody
 node_start "$work/data"
 check 'without a listener the node runs, and says once that nobody listens' \
