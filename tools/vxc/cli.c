@@ -148,7 +148,8 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
     }
     if (cli->client != NULL && vxc_client_silence_ms(cli->client) < 0) {
         return "nothing has responded there: check that it is the client port of vxcd (--port), "
-               "and that the node is not stalled";
+               "that the node is not stalled, and that any load balancer has a healthy backend "
+               "(see docs/operators/load-balancers.md)";
     }
     return "increase --timeout, and check the cluster with: vxc status";
 }

@@ -179,8 +179,16 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
 /* Its findings are unknown, so the cluster cannot count as healthy. */
 static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f)
 {
+    const bool is_needed =
+        !s->cluster->is_direct && s->member->id == s->cluster->topology.primary_id;
+
+    if (is_needed) {
+        f->advice =
+            "point the load balancer or port forward at it, or list an endpoint for every member";
+    }
     return vxc_diagnosis_is_not_polled(s->cluster, s->node) && SET(f->trouble, "no answer") &&
-           SET(f->cause, "unreachable from this host, but connected to the cluster");
+           SET(f->cause, "unreachable from this host, but connected to the cluster%s",
+               is_needed ? " as its primary, so requests from here fail" : "");
 }
 
 static bool quorum_at_risk(const struct vxc_subject *s, struct vxc_finding *f)

@@ -57,6 +57,15 @@ check 'a snapshot is saved' "${outside[@]}" vxc snapshot save saved
 timeout "$hang_seconds" sh -c ': >release'
 check 'the holder never lost its lock' wait $holder
 reports 'one digest is no comparison' 0 'no digests were compared' status --checkpoint
+reports 'which a program can see too' 0 '"responses":1' status --checkpoint -o json
+reports 'doctor vouches only for the members that it has polled' 1 'on the responding members' doctor -o json
+
+balancer_stop
+balancer_start 10.1.0.1:7400 "$work/certs/node/ca.crt" '/server vxcd/d'
+reports 'a load balancer without a backend is named as a cause' 124 'load balancer' --timeout 1s map get m k
+reports 'and is a finding of doctor' 1 'no node is serving clients' doctor
+balancer_stop
+balancer_start 10.1.0.1:7400 "$work/certs/node/ca.crt"
 
 # ---- port forwards ----
 
@@ -97,7 +106,8 @@ one=(-e "127.0.0.1:740$follower")
 reports 'a write to a follower names the remedy' 3 'port forward at the primary' "${one[@]}" --timeout 2s map put m k v
 reports 'so does a lock' 3 'port forward at the primary' "${one[@]}" --timeout 2s lock run job -- true
 reports 'so does bench' 3 'port forward at the primary' "${one[@]}" --timeout 2s bench --seconds 1
-reports 'check reports no outage' 1 'WARNING: members ., .: unreachable from this host.*silent=0' "${one[@]}" check
+reports 'check reports no outage' 1 'WARNING: .*unreachable from this host.*silent=0' "${one[@]}" check
+check 'but that this endpoint serves no requests' grep -q "member $primary: [^;]*requests from here fail" output
 reports 'status names the primary' 0 "10.0.0.$primary:7400 +primary .*from this host" "${one[@]}" status -o table
 reports 'so does member list' 3 'primary .*unreachable from this host' "${one[@]}" --timeout 2s member list -o table
 check 'which names the remedy too' grep -q 'may be stale: the primary at .* is unreachable' output

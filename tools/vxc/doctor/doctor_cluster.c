@@ -56,13 +56,17 @@ static bool has_passed(const struct vxc_diagnosis *diagnosis, const char *check)
 static void add_passed(struct vxc_doctor *d, const struct vxc_diagnosis *diagnosis)
 {
     const struct vxc_topology *t = &diagnosis->topology;
+    const bool is_complete =
+        diagnosis->lost == 0 && vxc_diagnosis_find(diagnosis, "member_not_polled") == NULL;
 
     if (t->voters > 1 && diagnosis->has_primary && has_passed(diagnosis, "voters")) {
         vxc_doctor_well(d, "voters", "%zu, of which %zu may fail", t->voters, (t->voters - 1) / 2);
     }
     if (has_passed(diagnosis, "versions")) {
         vxc_doctor_well(d, "versions", "%s%s", t->source->version,
-                        t->members > 1 ? " on all members" : "");
+                        t->members <= 1 ? ""
+                        : is_complete   ? " on all members"
+                                        : " on the responding members");
     }
     if (t->source->certificate.until_s != VXC_UNKNOWN && has_passed(diagnosis, "certificates")) {
         vxc_doctor_well(d, "certificates", "valid until %s", t->source->certificate.until);
@@ -101,8 +105,10 @@ static void check_clock(struct vxc_doctor *d)
  * only for endpoints that the user has set, because a directory may be checked before a start. */
 static void check_response(struct vxc_doctor *d)
 {
-    if (d->answer.code == VXC_EDENIED ||
-        (d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING)) {
+    const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
+
+    /* A load balancer without a backend fails the handshake too. */
+    if (d->answer.code == VXC_EDENIED || (has_responded && !d->is_client)) {
         return;
     }
     if (d->pid != 0 && d->status == NULL && d->was_asked) {

@@ -221,6 +221,7 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
 
 struct checkpoint {
     uint64_t index;
+    int responses;
     bool reached;    /* every member that answers has written its state there or later … */
     bool comparable; /* … all of them at the same place … */
     bool equal;      /* … with the same digest */
@@ -246,11 +247,13 @@ static void compare_digests(const struct vxc_census *census, struct checkpoint *
     uint64_t first_index = 0;
 
     c->reached = c->comparable = c->equal = true;
+    c->responses = 0;
     for (size_t i = 0; i < census->count; i++) {
         if (census->rows[i].status == NULL) {
             continue;
         }
         const uint64_t index = digest_of(census->rows[i].status, c->index, &digest);
+        c->responses++;
         c->reached = c->reached && index >= c->index;
         if (first == NULL) {
             first = digest;
@@ -297,10 +300,7 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
 static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census,
                             const struct checkpoint *c)
 {
-    size_t responses = 0;
-
     for (size_t i = 0; i < census->count; i++) {
-        responses += census->rows[i].status != NULL;
         if (census->rows[i].status == NULL) {
             vxc_cli_say(cli, "%s is unreachable; its digest was not compared",
                         census->rows[i].address);
@@ -325,7 +325,7 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census
             "; to find the corrupt member, see docs/operators/recovery.md, Corruption",
             c->index);
     }
-    if (responses == 1 && census->count > 1) {
+    if (c->responses == 1 && census->count > 1) {
         vxc_cli_warn("only one member has responded, so no digests were compared; list an endpoint "
                      "for every member");
     } else {
@@ -336,8 +336,9 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census
 
 static json_t *checkpoint_json(const struct checkpoint *c)
 {
-    return json_pack("{s:I,s:b,s:b}", "index", (json_int_t)c->index, "reached", c->reached,
-                     "digests_equal", c->reached && c->comparable && c->equal);
+    return json_pack("{s:I,s:b,s:b,s:i}", "index", (json_int_t)c->index, "reached", c->reached,
+                     "digests_equal", c->reached && c->comparable && c->equal, "responses",
+                     c->responses);
 }
 
 /* ---- all of it ---- */
