@@ -26,6 +26,7 @@ at_exit balancer_stop
 
 # create_hidden_cluster [OPTION…]: starts the members 10.0.0.1 to 10.0.0.3. A command behind "${outside[@]}" reaches only
 # 10.1.0.1; its packets to the members are silently dropped.
+# shellcheck disable=SC2120 # the options are optional
 create_hidden_cluster() {
     member_options=("$@")
     {
