@@ -101,9 +101,9 @@ vxc_add_test(java.embedded.machines TIER full COST 30 ${embedded} tests/java/emb
 vxc_add_test(java.embedded.statefulset TIER packaging COST 240 SLOTS 3 TIMEOUT 1800
     REQUIRES build.engine ${embedded} tests/java/embedded/statefulset)
 vxc_add_test(java.embedded.runtimes TIER packaging COST 60 ${embedded} tests/java/embedded/runtimes)
-vxc_add_test(java.embedded.wine TIER packaging COST 120 ${embedded} tests/java/embedded/wine)
-vxc_add_test(java.embedded.wine-limits TIER packaging COST 120 ${embedded} tests/java/embedded/wine-limits)
-vxc_add_test(java.embedded.wine-junit TIER packaging COST 120 ${embedded} tests/java/embedded/wine-junit)
+foreach(test wine wine-limits wine-junit) # beside other tests, a JVM under Wine can take a minute to start
+    vxc_add_test(java.embedded.${test} TIER packaging COST 120 SERIAL ${embedded} tests/java/embedded/${test})
+endforeach()
 vxc_add_test(java.embedded.wine-build TIER packaging COST 600 SERIAL TIMEOUT 3600
     ${embedded} tests/java/embedded/wine-build)
 vxc_add_test(java.embedded.deploy TIER packaging COST 300 SERIAL TIMEOUT 1800
