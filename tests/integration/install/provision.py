@@ -217,7 +217,7 @@ class Provision(unittest.TestCase):
         self.fails_without_retry("not a valid address", status=2, host="a b")
 
     def test_timeout(self):
-        self.serve(GET=[reply(429, "", "Retry-After: 3600\r\n"), lambda _: time.sleep(HANG_SECONDS)])
+        self.serve(GET=[reply(429, "", "Retry-After: 3600\r\n"), lambda handler: handler.rfile.read()])
         self.fails_without_retry("--timeout allows no further attempt")
         self.fails_without_retry("timed out", timeout=0.3)
 
