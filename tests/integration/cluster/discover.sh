@@ -154,7 +154,7 @@ crash b
 start b --discover "$(list a b c)" --expect 3
 check 'it does once it has the option' has_members b 2 0
 check 'vxc check warns of the missing voter' exits 1 'only 2 of 3 expected voters' \
-    vxc -e "$(list b)" check --exclude one_cluster
+    vxc -e "$(list b)" check --exclude one_cluster --exclude disk_flushes
 check 'and reports the second cluster' logs b "cluster_conflict"
 check 'which is left alone' members_are a 1 0
 
