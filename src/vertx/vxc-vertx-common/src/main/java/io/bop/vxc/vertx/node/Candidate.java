@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -176,10 +177,14 @@ public final class Candidate {
         }
         AtomicBoolean childFailed = new AtomicBoolean();
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        Stages.whenDone(Undeployment.run(node.vertx(), id, failure -> {
+        Consumer<Throwable> onChildFailure = failure -> {
             childFailed.set(true);
             log.error("a child of the singleton verticle of election " + name + " failed to stop", failure);
-        }), (done, failure) -> {
+        };
+        CompletionStage<Void> undeployment = node.ha.isEnabled()
+                ? Undeployment.runWithHa(node.vertx(), id, onChildFailure)
+                : Undeployment.run(node.vertx(), id, onChildFailure);
+        Stages.whenDone(undeployment, (done, failure) -> {
             if (failure != null && !Undeployment.isPreempted(failure)) {
                 log.error("the singleton verticle of election " + name + " failed to stop", failure);
             }

@@ -273,7 +273,7 @@ final class HaVerticles {
                 return CompletableFuture.completedFuture(null);
             }
         }
-        CompletionStage<Void> undeployment = Undeployment.run(vertx, verticle.deploymentId,
+        CompletionStage<Void> undeployment = Undeployment.runWithHa(vertx, verticle.deploymentId,
                 failure -> log.error("a child of HA verticle " + verticle.name + " failed to stop", failure));
         return undeployment.handle((done, failure) -> {
             if (Undeployment.isPreempted(failure)) {

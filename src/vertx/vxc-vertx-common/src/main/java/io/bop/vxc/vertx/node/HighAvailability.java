@@ -25,6 +25,7 @@ final class HighAvailability {
     private volatile boolean closing; // Vert.x must not wait for the cluster
     private volatile CompletionStage<?> entryRemoved = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> returned = new CompletableFuture<>(); // when the node is next back or gone
+    private volatile CompletableFuture<Void> mayLoseQuorum = CompletableFuture.completedFuture(null);
 
     HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
         this.node = node;
@@ -69,8 +70,13 @@ final class HighAvailability {
         return registry.isCutOff();
     }
 
+    /** A missing entry can cost Vert.x its quorum, so it is withheld for the reason given at {@link #cutOff}. */
     String get(Object id) {
-        return failover.get(id);
+        String entry = failover.get(id);
+        if (entry == null) {
+            mayLoseQuorum.join();
+        }
+        return entry;
     }
 
     Map<String, String> entries() {
@@ -109,12 +115,14 @@ final class HighAvailability {
      * Before that, Vert.x would suspend them too, and later restart a second copy.
      */
     Runnable cutOff() {
+        CompletableFuture<Void> wait = new CompletableFuture<>();
+        mayLoseQuorum = wait; // before the registry releases a count that is in progress
         registry.cutOff();
         CompletableFuture<Void> stopped = verticles.cutOff();
         node.urgentStops().add(stopped);
-        CompletableFuture<Object> wait = CompletableFuture.anyOf(stopped, returned);
+        Stages.whenDone(CompletableFuture.anyOf(stopped, returned), (done, failure) -> wait.complete(null));
         return () -> {
-            wait.handle((done, failure) -> null).join();
+            wait.join();
             failover.recountQuorum();
         };
     }

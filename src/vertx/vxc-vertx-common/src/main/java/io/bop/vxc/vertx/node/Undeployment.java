@@ -1,5 +1,9 @@
 package io.bop.vxc.vertx.node;
 
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +26,30 @@ final class Undeployment {
     static CompletionStage<Void> run(Vertx vertx, String id, Consumer<Throwable> childFailed) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         attempt(vertx, id, childFailed, ATTEMPTS_MAX, result);
+        return result;
+    }
+
+    /**
+     * Like {@link #run}, for a Vert.x instance with HA. There, every undeployment begins on the caller's worker pool,
+     * whose threads may all be waiting for the unreachable cluster. Only a deployment can select another pool, so the
+     * call is made in the start method of a verticle, which then fails in order to leave nothing deployed.
+     */
+    static CompletionStage<Void> runWithHa(Vertx vertx, String id, Consumer<Throwable> childFailed) {
+        Context caller = vertx.getOrCreateContext();
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        CompletionStage<String> deployment = Stages.of(() -> vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                Stages.whenDone(run(vertx, id, childFailed), (done, failure) -> {
+                    Stages.complete(outcome, null, failure);
+                    started.tryFail("finished");
+                });
+            }
+        }, new DeploymentOptions().setWorkerPoolName("vxc-undeploy").setWorkerPoolSize(1)).toCompletionStage());
+        // A closing Vert.x rejects or cancels the deployment.
+        Stages.whenDone(deployment, (done, failure) -> Contexts.run(caller,
+                () -> Stages.into(result, outcome.isDone() ? outcome : run(vertx, id, childFailed))));
         return result;
     }
 

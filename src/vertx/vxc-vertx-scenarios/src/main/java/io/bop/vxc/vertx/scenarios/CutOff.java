@@ -11,11 +11,13 @@ import io.bop.vxc.vertx.data.FencedLock;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +30,8 @@ import org.junit.jupiter.api.Test;
 public abstract class CutOff extends Scenario {
     /** Long enough for a busy machine to be asked in, short enough to be waited for. */
     private static final long LEASE_MS = 5000;
+    /** Three of Vert.x's periodic quorum checks. It needs two to undeploy a verticle whose child is stopping. */
+    private static final long QUORUM_CHECKS_MS = 3000;
 
     private Vxcd server;
     private Proxy network;
@@ -57,6 +61,23 @@ public abstract class CutOff extends Scenario {
 
     /** Another one, to see that a node starts what it is given. */
     public static final class Other extends AbstractVerticle {
+    }
+
+    /** An HA verticle with a child whose first stop is slow. */
+    public static final class SlowToStop extends AbstractVerticle {
+        static final List<Vertx> STARTS = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void start(Promise<Void> started) {
+            long stopMs = STARTS.isEmpty() ? QUORUM_CHECKS_MS : 1;
+            STARTS.add(vertx);
+            vertx.deployVerticle(() -> new AbstractVerticle() {
+                @Override
+                public void stop(Promise<Void> stopped) {
+                    vertx.setTimer(stopMs, timer -> stopped.complete());
+                }
+            }, new DeploymentOptions()).onComplete(done -> started.complete());
+        }
     }
 
     @BeforeEach
@@ -102,6 +123,45 @@ public abstract class CutOff extends Scenario {
         Node[] nodes = threeOfWhichTheFirstIsFar();
         network.cutLoudly();
         assertMovesAndStays(nodes);
+    }
+
+    @Test
+    void anHaVerticleAndASingletonStopWhileAllWorkerThreadsAreBlocked() {
+        Node[] nodes = threeOfWhichTheFirstIsFar();
+        of(Generation.present().deploySingleton(far.vertx, "job", leadership -> new Other(), new DeploymentOptions()));
+        Wait.until("the singleton runs", () -> far.vertx.deploymentIDs().size() == 2);
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try {
+            for (int i = 0; i < VertxOptions.DEFAULT_WORKER_POOL_SIZE; i++) {
+                far.vertx.executeBlocking(released::join, false);
+            }
+            network.cutSilently();
+            Wait.until("another node runs it", () -> Single.runsOn(near) || Single.runsOn(nodes[2]));
+            assertEquals(Collections.emptySet(), far.vertx.deploymentIDs());
+        } finally {
+            released.complete(null);
+        }
+        assertMovesAndStays(nodes);
+    }
+
+    @Test
+    void aQuorumCountInProgressDoesNotRestartAVerticleThatWasTakenOver() throws ReflectiveOperationException {
+        threeOfWhichTheFirstIsFar();
+        SlowToStop.STARTS.clear();
+        deploy(far, SlowToStop.class);
+        Node leaving = joinHa(config(server.endpoint()), 2);
+        // Vert.x counts its quorum under this monitor.
+        synchronized (far.vertx.getClass().getMethod("haManager").invoke(far.vertx)) {
+            leaving.close();
+            Wait.until("the departure is reported", () -> far.heard("left", leaving));
+            network.cutSilently();
+        }
+        Wait.until("it has moved", () -> SlowToStop.STARTS.size() == 2 && far.vertx.deploymentIDs().isEmpty());
+        network.heal();
+        Wait.until("the node is back", far::isConnected);
+        deploy(far, Other.class);
+        of(Future.<Long>future(checked -> far.vertx.setTimer(QUORUM_CHECKS_MS, checked::complete)));
+        assertEquals(1, Collections.frequency(SlowToStop.STARTS, far.vertx));
     }
 
     private void assertMovesAndStays(Node[] nodes) {
