@@ -120,7 +120,7 @@ final class HighAvailability {
         registry.cutOff();
         CompletableFuture<Void> stopped = verticles.cutOff();
         node.urgentStops().add(stopped);
-        Stages.whenDone(CompletableFuture.anyOf(stopped, returned), (done, failure) -> wait.complete(null));
+        Stages.then(CompletableFuture.anyOf(stopped, returned), () -> wait.complete(null));
         return () -> {
             wait.join();
             failover.recountQuorum();

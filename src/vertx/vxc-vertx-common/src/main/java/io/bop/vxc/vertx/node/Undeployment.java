@@ -48,7 +48,7 @@ final class Undeployment {
             }
         }, new DeploymentOptions().setWorkerPoolName("vxc-undeploy").setWorkerPoolSize(1)).toCompletionStage());
         // A closing Vert.x rejects or cancels the deployment.
-        Stages.whenDone(deployment, (done, failure) -> Contexts.run(caller,
+        Stages.then(deployment, () -> Contexts.run(caller,
                 () -> Stages.into(result, outcome.isDone() ? outcome : run(vertx, id, childFailed))));
         return result;
     }
