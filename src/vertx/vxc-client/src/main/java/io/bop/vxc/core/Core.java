@@ -131,8 +131,8 @@ public final class Core {
         handshake.check = check;
     }
 
-    public void setReachability(Reachability reachability) {
-        handshake.reachability = reachability;
+    public void reportReachability(Router router) {
+        handshake.reachability = router.reachability;
     }
 
     /** Replaces "no primary" in failures; see {@link Router#unreachablePrimary}. */

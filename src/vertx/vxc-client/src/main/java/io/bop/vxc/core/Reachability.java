@@ -1,7 +1,7 @@
 package io.bop.vxc.core;
 
 /** Whether the primary accepts connections from this client. If not, each hello reports that to the other members. */
-public final class Reachability {
+final class Reachability {
     boolean direct; // members are reached at their own addresses, not only through a proxy
     private Endpoint primary; // as the last hello reply that knew one has named it
     private long term;
@@ -18,7 +18,7 @@ public final class Reachability {
     }
 
     /** Records whether an endpoint has accepted a TCP connection. */
-    public void attempted(Endpoint endpoint, boolean accepted) {
+    void attempted(Endpoint endpoint, boolean accepted) {
         if (endpoint.equals(primary)) {
             unreachable = !accepted;
         }

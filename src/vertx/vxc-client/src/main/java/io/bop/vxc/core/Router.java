@@ -56,7 +56,7 @@ public final class Router implements ClusterCheck {
     private final boolean fixed;
     private final Random random;
     private final Redirect redirect = new Redirect();
-    private final Reachability reachability = new Reachability();
+    final Reachability reachability = new Reachability();
     private final Detours detours = new Detours();
     private final ClusterMemory memory;
     private byte[] clusterId = new byte[16];
@@ -243,8 +243,8 @@ public final class Router implements ClusterCheck {
                 .map(place -> place.endpoint).orElse(null);
     }
 
-    public Reachability reachability() {
-        return reachability;
+    public void attempted(Endpoint endpoint, boolean accepted) {
+        reachability.attempted(endpoint, accepted);
     }
 
     /** Whether a member list has been received. */

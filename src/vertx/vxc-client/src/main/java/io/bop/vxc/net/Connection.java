@@ -66,7 +66,7 @@ public final class Connection {
         probes = new Probes(core, router, kept, resolver, executor);
         parked = new ParkedLinks(core);
         core.setClusterCheck(router);
-        core.setReachability(router.reachability());
+        core.reportReachability(router);
         updateCore();
     }
 
@@ -361,7 +361,7 @@ public final class Connection {
 
     private void finishResolve(long nowMs) {
         if (failure != null) {
-            router.reachability().attempted(router.place(), false);
+            router.attempted(router.place(), false);
             drop(VxcError.ECLOSED, failure, nowMs);
         } else if (nowMs >= dueMs) {
             namesAreSilent = true;
@@ -417,7 +417,7 @@ public final class Connection {
         left = 0;
         lookups.clear(); // too old by the time they are of use again
         localAddress = link.localAddress();
-        router.reachability().attempted(router.place(), true);
+        router.attempted(router.place(), true);
         // The node has yet to finish its side of a TLS handshake. A slow one is worth a longer wait.
         long tookMs = entry.sentBytes == 0 ? nowMs - entry.openedMs : 0;
         long tlsMs = Math.max(router.greetMs(onlyAddress), Limits.GREET_QUEUE_MS) + 2 * tookMs;
@@ -450,7 +450,7 @@ public final class Connection {
 
     /** It did not do: the next one is tried in the next turn, or the next place when it is its time. */
     private void leaveAddress(VxcError why, String text, long nowMs) {
-        router.reachability().attempted(router.place(), link != null && entry.isAccepted());
+        router.attempted(router.place(), link != null && entry.isAccepted());
         if (why == VxcError.ETIMEOUT && greeting) {
             keepLinkIf(router.mayKeepHandshake(router.place(), entry.openedMs, nowMs));
             router.setQueued(link == null);

@@ -92,7 +92,7 @@ final class PathCheck {
     private boolean finish() {
         boolean cutOff = isAccepted(toWitness) && !isAccepted(toPrimary);
         boolean leaves = cutOff && core.mayLeave();
-        router.reachability().attempted(router.place(), !cutOff);
+        router.attempted(router.place(), !cutOff);
         stop();
         dueMs += leaves ? Limits.PATH_CHECK_PAUSE_MS : 0;
         return leaves;

@@ -55,14 +55,14 @@ final class Probes {
                     open(nowMs);
                 }
                 if (link != null && probe == null && entry.finishConnect()) {
-                    router.reachability().attempted(endpoint, true);
+                    router.attempted(endpoint, true);
                     probe = core.newProbe(router.checkOf(endpoint), Connection.token(credentials, link));
                     dueMs = nowMs;
                 }
                 if (probe != null) {
                     exchange(nowMs);
                 } else if (link != null && link.isGreeting()) {
-                    router.reachability().attempted(endpoint, true);
+                    router.attempted(endpoint, true);
                     dueMs = router.mayKeepHandshake(endpoint, entry.openedMs, nowMs)
                             ? Math.max(tlsDueMs, nowMs + Limits.GREET_MS) : tlsDueMs;
                 }
@@ -127,7 +127,7 @@ final class Probes {
         }
 
         private void fail(VxcException why, long nowMs) {
-            router.reachability().attempted(endpoint, link != null && entry.isAccepted());
+            router.attempted(endpoint, link != null && entry.isAccepted());
             Connection.close(release(nowMs), why.error() == VxcError.ETIMEOUT);
             timeouts += why.error() == VxcError.ETIMEOUT ? 1 : 0;
             failure = why;

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx;
 
+import io.bop.vxc.vertx.impl.SingletonScope;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
@@ -7,7 +8,6 @@ import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Host;
 import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
-import io.bop.vxc.vertx.node.SingletonScope;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
 import io.vertx.core.Closeable;
@@ -110,7 +110,8 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory,
             DeploymentOptions options) {
         return this.<Verticle>campaign(name, factory, options,
-                singletons.<Verticle>deployer(node(), options.getClassLoader(), node().vertx()::deployVerticle));
+                singletons.<Verticle>deployer(node().config().closeWatchesOnUndeploy(), options.getClassLoader(),
+                        node().vertx()::deployVerticle));
     }
 
     // ---- the life of a node ----

@@ -1,4 +1,4 @@
-package io.bop.vxc.vertx.node;
+package io.bop.vxc.vertx.impl;
 
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -11,7 +11,7 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Recognizes singleton verticles and their descendants. Internal to the cluster managers. Thread-safe.
+ * Recognizes singleton verticles and their descendants. Thread-safe.
  *
  * <p>Vert.x does not expose the parent of a deployment, but a child inherits its context class loader. A singleton
  * therefore gets an empty class loader as a marker. With {@code disableTCCL}, only the singleton itself is recognized.
@@ -22,13 +22,13 @@ public final class SingletonScope {
     /**
      * Returns a function that deploys a verticle like {@code deploy}, as a singleton.
      *
+     * @param keepLoader omits the marker, so that its descendants are not recognized
      * @param configured the class loader of the application's options, which their copies lack; may be {@code null}
      */
-    public <V> BiFunction<Supplier<V>, DeploymentOptions, Future<String>> deployer(ClusterNode node,
+    public <V> BiFunction<Supplier<V>, DeploymentOptions, Future<String>> deployer(boolean keepLoader,
             ClassLoader configured, BiFunction<Supplier<V>, DeploymentOptions, Future<String>> deploy) {
         // One marker for all terms, because libraries keep state per class loader.
-        ClassLoader loader = node.config().closeWatchesOnUndeploy() ? configured
-                : new Marker(configured != null ? configured : callerLoader());
+        ClassLoader loader = keepLoader ? configured : new Marker(configured != null ? configured : callerLoader());
         return (factory, options) -> deploy.apply(() -> {
             V verticle = factory.get();
             singletons.add(verticle);
