@@ -30,7 +30,7 @@ PATIENT = ["--timeout-ms", str(HANG_SECONDS * 1000), "--session-ms", str(HANG_SE
 
 
 class Scenario:
-    """A fault scenario. docs/reliability.md lists them all."""
+    """A fault scenario. `run --list` lists them all."""
 
     def __init__(self, function, seconds, group, nodes=(3,), disk_mib=0, prepare=None, options=(), error_free=False,
                  uninterrupted=False, name=None, sites=None, voting=(), node_options=()):

@@ -1,4 +1,4 @@
 #!/usr/bin/env bash
 # Three nodes: each is restarted in turn, and no operation fails.
-# CLUSTER_SECONDS (default 2) for each scenario; docs/reliability.md tells what they do and check.
+# CLUSTER_SECONDS (default 2) for each scenario; see tests/cluster/README.md.
 exec "$(dirname "$0")/../../cluster/run" --group restart --seconds "${CLUSTER_SECONDS:-2}"
