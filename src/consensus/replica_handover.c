@@ -2,7 +2,15 @@
  *
  * An impaired primary transfers the role only to a member whose report shows that it would do
  * clearly better, so equally degraded members keep their primary. Reports cannot show whose network
- * is at fault. Such a transfer is a trial, which is not repeated while a hold-off lasts. */
+ * is at fault. Such a transfer is a trial, which is not repeated while a hold-off lasts.
+ *
+ *   impairment     the role moves if
+ *   space          a majority has VXC_HANDOVER_HEADROOM_MIN
+ *   log            a majority is VXC_HANDOVER_SPEEDUP_MIN times faster, or has been healthy for 1 s
+ *                  while a write hangs; if only the throughput suffers, 8 times faster after 2 s
+ *   state, apply   a voter is VXC_HANDOVER_SPEEDUP_MIN times faster
+ *   replication    a majority is unimpaired
+ *   clients        the follower that they reach is unimpaired */
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"

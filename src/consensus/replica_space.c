@@ -2,7 +2,13 @@
  *
  * A follower without headroom reports that to the primary. If the others have enough, it stops
  * storing entries that grow the state before it would be unable to commit them. It continues when
- * it has space again, or from an image once most of the data is deleted. */
+ * it has space again, or from an image once most of the data is deleted.
+ *
+ * A node sets aside 3.5 log segments of 1/16 of the disk each, and for deletes 1/32 of the disk
+ * plus 0.4% of the state, within the bounds of limits.h. With LMDB pages of 16 or 32 KiB, deletes
+ * get the size of the state if that is more, up to 48 or 96 MiB. Two segments and the reserve are
+ * preallocated. They grow with use and never shrink. While a single node is small and its log
+ * cannot grow, it rejects requests over VXC_LOG_SEGMENT_SIZE_FIRST, even those that only delete. */
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
