@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import example.Clustered;
 import example.Fenced;
 import example.Health;
+import example.JobRunner;
 import example.Listeners;
 import example.Records;
 import example.Scheduler;
@@ -20,15 +21,18 @@ import io.bop.vxc.vertx.node.Leader;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.ext.healthchecks.CheckResult;
 import io.vertx.servicediscovery.Record;
 import io.vertx.servicediscovery.ServiceDiscovery;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -85,11 +89,7 @@ class ExamplesIT {
             CompletableFuture<Boolean> registered = new CompletableFuture<>();
             Scheduler.follow(manager, jobsEnabled, () -> registered.complete(jobsEnabled.get()));
             Wait.until("the jobs are enabled", jobsEnabled::get);
-            try (VxcClient operator = VxcClient.create(new VxcOptions(SharedVxcd.endpoint()))) {
-                Wait.of(operator.cluster().sessions()).stream()
-                        .filter(each -> each.nodeId().equals(manager.getNodeId()))
-                        .forEach(each -> Wait.of(operator.cluster().expireSession(each.session())));
-            }
+            expireSession(manager);
             assertTrue(Wait.of(registered));
             return null;
         });
@@ -164,6 +164,35 @@ class ExamplesIT {
     }
 
     @Test
+    void theNextLeaderRunsTheJobsThatAFailedOneLeft() {
+        List<String> handled = new CopyOnWriteArrayList<>();
+        with(Clustered.given(), survivor -> {
+            AsyncMap<String, String> jobs = of(survivor.sharedData().getAsyncMap("jobs"));
+            with(Clustered.given(), failing -> {
+                CompletableFuture<String> started = new CompletableFuture<>();
+                of(manager(failing).deploySingleton("jobs", leadership -> new JobRunner(leadership, job -> {
+                    started.complete(job);
+                    return Promise.<Void>promise().future();
+                })));
+                of(jobs.put("1", "interrupted"));
+                Wait.of(started);
+                expireSession(manager(failing));
+                return null;
+            });
+            of(jobs.put("2", "between leaders"));
+            of(manager(survivor).deploySingleton("jobs", leadership -> new JobRunner(leadership, job -> {
+                handled.add(job);
+                return Future.succeededFuture();
+            })));
+            Wait.until("the stored jobs are removed", () -> of(jobs.size()) == 0);
+            of(jobs.put("3", "watched"));
+            Wait.until("the new job is removed", () -> of(jobs.size()) == 0);
+            return null;
+        });
+        assertEquals(Set.of("interrupted", "between leaders", "watched"), Set.copyOf(handled));
+    }
+
+    @Test
     void aSystemPropertyEnablesTheNearCache() {
         System.setProperty("vxc.nearCache", "prices,catalog.*");
         try {
@@ -197,6 +226,14 @@ class ExamplesIT {
             assertEquals("stays", of(mine.getRecord(record -> true)).getName());
             return of(mine.unpublish(of(mine.getRecord(record -> true)).getRegistration()));
         });
+    }
+
+    private static void expireSession(BopClusterManager manager) {
+        try (VxcClient operator = VxcClient.create(new VxcOptions(SharedVxcd.endpoint()))) {
+            Wait.of(operator.cluster().sessions()).stream()
+                    .filter(each -> each.nodeId().equals(manager.getNodeId()))
+                    .forEach(each -> Wait.of(operator.cluster().expireSession(each.session())));
+        }
     }
 
     private static BopClusterManager manager(Vertx vertx) {
