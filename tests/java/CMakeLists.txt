@@ -67,6 +67,8 @@ foreach(line IN LISTS lines)
 endforeach()
 
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
+vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
+    COMMAND tests/integration/install/documents.sh --java docs/tutorial.md)
 vxc_add_test(java.balancer TIER full REQUIRES build.java COST 60 SERIAL COMMAND tests/java/balancer/run)
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
 vxc_add_test(java.api TIER compatibility RELEASES COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
@@ -94,6 +96,7 @@ endforeach()
 
 set(embedded REQUIRES build.embedded COMMAND)
 vxc_add_test(java.embedded.basic TIER full COST 30 ${embedded} tests/java/embedded/basic)
+vxc_add_test(java.embedded.readme TIER full COST 20 ${embedded} tests/java/embedded/readme)
 vxc_add_test(java.embedded.cli TIER full COST 10 ${embedded} tests/java/embedded/cli)
 vxc_add_test(java.embedded.portable TIER full COST 30 ${embedded} tests/java/embedded/portable)
 vxc_add_test(java.embedded.restricted TIER full COST 20 ${embedded} tests/java/embedded/restricted)

@@ -1,6 +1,6 @@
 """Runs the shell blocks of the pages as a reader would; run by documents.sh.
 
-documents.py REPOSITORY WORK [PAGE…]
+documents.py REPOSITORY WORK [--java] [PAGE…]
 
 The blocks of a page run in their order, in one shell and one folder, so a later one finds what an earlier one has
 made. Every command has to end with 0; whoever types is slower than an election, so a cluster may take a moment.
@@ -13,6 +13,7 @@ A comment before a block, which readers do not see, says what is special about i
     <!-- example run by PATH -->           that test runs it, and has its commands word by word
     <!-- example after: COMMANDS -->       what a reader has already, such as a file or a node; one a line
     <!-- example afresh -->                begins in an empty folder, without nodes
+    <!-- example needs Java -->            runs only with --java, after tests/java/build
     <!-- example varies -->                on an exact page: numbers and the order of the lines may differ
 
 On a page with the comment <!-- examples are exact -->, a command must print exactly the lines that follow it, or
@@ -266,7 +267,7 @@ def run_block(block: Block, shell: Shell, exact: bool = False) -> list[str]:
     return wrong
 
 
-def run_page(name: str, repository: Path, work: Path) -> list[str]:
+def run_page(name: str, repository: Path, work: Path, java: bool) -> list[str]:
     text = (repository / name).read_text()
     if own := OWN_TEST.search(text):
         test = repository / own[1]
@@ -281,12 +282,16 @@ def run_page(name: str, repository: Path, work: Path) -> list[str]:
         if block.mark("not run:"):
             wrong += [f"{name}:{block.line}: {what}" for what in missing_of(block, repository)]
             continue
+        if block.mark("needs Java") is not None and not java:
+            continue
         if shell is not None and block.mark("afresh") is not None:
             shell.end()
             shell = None
         if shell is None:
             place = f"{Path(name).stem}-{number}"
             shell = Shell(work / place, work / f"{place}.notes", programs)
+            if java:
+                (shell.folder / "src").symlink_to(repository.resolve() / "src")
         wrong += run_block(block, shell, EXACT in text)
     if shell is not None:
         if EXACT in text:
@@ -298,11 +303,12 @@ def run_page(name: str, repository: Path, work: Path) -> list[str]:
 def main() -> None:
     repository, work = Path(sys.argv[1]), Path(sys.argv[2])
     pages = sorted(str(page.relative_to(repository)) for page in repository.glob("docs/**/*.md"))
-    names = sys.argv[3:] or ["README.md", *pages]
+    java = "--java" in sys.argv[3:]
+    names = [name for name in sys.argv[3:] if name != "--java"] or ["README.md", *pages]
     failed = False
     for name in names:
         began = time.monotonic()
-        wrong = run_page(name, repository, work)
+        wrong = run_page(name, repository, work, java)
         print(f"{'not ok' if wrong else 'ok'} {name}: its commands do what it says ({time.monotonic() - began:.1f} s)")
         for line in wrong:
             print(f"#   {line}")
