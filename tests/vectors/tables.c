@@ -1,6 +1,5 @@
 #include "tables.h"
 
-#include "base/error.h"
 #include "cases.h"
 #include "text.h"
 #include "wire/operations.h"
@@ -9,21 +8,20 @@
 
 /* What message.def cannot say, by message. */
 struct semantics {
-    const char *effect;  /* of a request: precondition and effect; else what the message means */
-    const char *reply;   /* of a request: what the fields of the reply say */
-    const char *error;   /* of a request: when and how it fails, besides what may happen to any */
-    const char *too_big; /* of a request: when the reply would be over the frame limit */
+    const char *effect; /* of a request: precondition and effect; else what the message means */
+    const char *reply;  /* of a request: what the fields of the reply say, or empty */
+    const char *error;  /* of a request: its errors besides the common ones, or empty */
 };
 
 static struct semantics semantics_of(uint16_t kind)
 {
     switch (kind) {
-#define R(NAME, effect, reply, error, too_big)                                                     \
+#define R(NAME, effect, reply, error)                                                              \
     case VXC_KIND_##NAME:                                                                          \
-        return (struct semantics){effect, reply, error, too_big};
+        return (struct semantics){effect, reply, error};
 #define D(NAME, meaning)                                                                           \
     case VXC_KIND_##NAME:                                                                          \
-        return (struct semantics){meaning, NULL, NULL, NULL};
+        return (struct semantics){meaning, NULL, NULL};
 #include "semantics.def"
 #undef D
 #undef R
@@ -76,23 +74,54 @@ static const char *right_of(const struct vxc_message_schema *schema)
     }
 }
 
+/* Whether a response is listed in the row of its request. Client requests share their responses,
+ * so those have their own table. */
+static bool is_inline(const struct vxc_message_schema *reply)
+{
+    size_t count;
+    const struct vxc_message_schema *all = vxc_message_schemas(&count);
+
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].reply == reply->kind) {
+            return protocol_of(reply) != PROTOCOL_CLIENT;
+        }
+    }
+    return false;
+}
+
+static void print_request(FILE *out, const struct vxc_message_schema *request)
+{
+    const struct vxc_message_schema *reply = vxc_message_schema(request->reply);
+    const struct semantics s = semantics_of(request->kind);
+
+    fprintf(out, "| %u | %s | %s | ", request->kind, checked_name(request), right_of(request));
+    text_field_types(out, request);
+    fprintf(out, " | %s", s.effect);
+    if (s.error[0] != '\0') {
+        fprintf(out, " **Errors:** %s.", s.error);
+    }
+    if (is_inline(reply)) {
+        fprintf(out, " | %u %s (", reply->kind, checked_name(reply));
+        text_field_types(out, reply);
+        fputc(')', out);
+    } else {
+        fprintf(out, " | %s", reply->name);
+    }
+    fprintf(out, "%s%s |\n", s.reply[0] != '\0' ? ": " : "", s.reply);
+}
+
 static void print_requests(FILE *out, enum protocol protocol)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
 
-    fputs("| kind | message | permission | fields | description | response | errors | if the "
-          "response exceeds a frame |\n|---|---|---|---|---|---|---|---|\n",
+    fputs("| kind | message | permission | fields | description | response |\n"
+          "|---|---|---|---|---|---|\n",
           out);
     for (size_t i = 0; i < count; i++) {
-        struct semantics s = semantics_of(all[i].kind);
-        if (!vxc_message_is_request(all[i].kind) || protocol_of(&all[i]) != protocol) {
-            continue;
+        if (vxc_message_is_request(all[i].kind) && protocol_of(&all[i]) == protocol) {
+            print_request(out, &all[i]);
         }
-        fprintf(out, "| %u | %s | %s | ", all[i].kind, checked_name(&all[i]), right_of(&all[i]));
-        text_field_types(out, &all[i]);
-        fprintf(out, " | %s | %u %s: %s | %s | %s |\n", s.effect, all[i].reply,
-                vxc_message_schema(all[i].reply)->name, s.reply, s.error, s.too_big);
     }
 }
 
@@ -103,7 +132,7 @@ static void print_others(FILE *out, enum vxc_message_role role, enum protocol pr
 
     fputs("| kind | message | fields | description |\n|---|---|---|---|\n", out);
     for (size_t i = 0; i < count; i++) {
-        if (all[i].role != role || protocol_of(&all[i]) != protocol) {
+        if (all[i].role != role || protocol_of(&all[i]) != protocol || is_inline(&all[i])) {
             continue;
         }
         fprintf(out, "| %u | %s | ", all[i].kind, checked_name(&all[i]));
@@ -125,13 +154,6 @@ static void print_operations(FILE *out)
         text_field_types(out, &fields);
         fputs(" |\n", out);
     }
-}
-
-static void print_errors(FILE *out)
-{
-    fputs("| code | name | text |\n|---|---|---|\n", out);
-#define X(name, text, means, remedy) fprintf(out, "| %d | %s | %s |\n", VXC_##name, #name, text);
-#include "base/error.def"
 }
 
 /* ---- the constants of Kind.java ---- */
@@ -235,14 +257,10 @@ bool print_table(FILE *out, const char *name)
         print_others(out, VXC_ROLE_RECORD, PROTOCOL_CLIENT);
     } else if (strcmp(name, "peer-requests") == 0) {
         print_requests(out, PROTOCOL_PEER);
-    } else if (strcmp(name, "peer-replies") == 0) {
-        print_others(out, VXC_ROLE_REPLY, PROTOCOL_PEER);
     } else if (strcmp(name, "peer-events") == 0) {
         print_others(out, VXC_ROLE_EVENT, PROTOCOL_PEER);
     } else if (strcmp(name, "operations") == 0) {
         print_operations(out);
-    } else if (strcmp(name, "errors") == 0) {
-        print_errors(out);
     } else if (strcmp(name, "kinds") == 0) {
         print_java_kinds(out);
     } else {

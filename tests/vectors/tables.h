@@ -6,8 +6,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* "legacy-requests", "legacy-replies", "requests", "replies", "events", "records", "operations" or
- * "errors"; false for another name. */
+/* Prints the table that a "begin NAME" marker names; false for an unknown name. */
 bool print_table(FILE *out, const char *name);
 
 #endif

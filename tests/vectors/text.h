@@ -1,5 +1,4 @@
-/* Text of the vector files: fields of a message, bytes as hex. The grammar is in docs/reference/protocol.md.
- */
+/* Text of the vector files: fields of a message, bytes as hex. The grammar is in README.md. */
 #ifndef VXC_TESTS_VECTORS_TEXT_H
 #define VXC_TESTS_VECTORS_TEXT_H
 
