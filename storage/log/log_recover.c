@@ -13,6 +13,9 @@
  *
  * A recycled segment ends in the units of its earlier uses. They name other segments, so they are
  * neither entries nor evidence, and they are left in place.
+ *
+ * Searching only the in-flight window would suffice for torn writes. The full search also finds
+ * corruption that extends beyond that window.
  */
 #include "storage/log/log_internal.h"
 

@@ -10,6 +10,15 @@
  * size of the log, and two files keep it working while another program takes all free space.
  *
  * A file that is smaller than the wanted size is extended, or used as it is if that fails.
+ *
+ * A dropped segment is unlinked instead after VXC_LOG_RECYCLE_MS, if those that wait exceed
+ * VXC_LOG_RECYCLE_BYTES_MAX or an eighth of the free disk space, or if a reader holds a shared
+ * flock on it. Closing and recovery unlink all but one that can replace a missing or smaller spare.
+ *
+ * A torn write can leave a new unit header in front of old records, but the header names the CRC of
+ * its last record, and the chain extends that check to all of them. A spare whose header is not
+ * that of a dropped segment of this log is erased before use, because release 0.1.0 can leave units
+ * of the next segment in it.
  */
 #include "storage/log/log_internal.h"
 

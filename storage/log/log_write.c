@@ -4,6 +4,12 @@
  * unfinished: a unit that finished early still counts), so a crash leaves a hole of fewer units
  * than that. While all slots are taken the last unit stays open and collects more entries: group
  * commit.
+ *
+ * A truncation waits for all writes in flight and then appends a truncation unit. A truncated entry
+ * cannot reappear: recovery replays units in sequence and never accepts one whose predecessor is
+ * missing, so it cannot read a later entry without the truncation. If the truncation unit is lost,
+ * the log is as it was before, and no other node has been told otherwise. The CRC chain and the
+ * terms, which never decrease, are a second check.
  */
 #include "storage/log/log_internal.h"
 
