@@ -37,15 +37,23 @@ def paired(row):
     return f"`{row['name']}`" + (f" … `{row['over']}`" if row["over"] else "")
 
 
+def described(row):
+    return linked(row["means"]) + (f" **Action:** {linked(row['remedy'])}" if row["remedy"] else "")
+
+
+def grouped(rows, key, title, head, name):  # one table per value of the key, in the order of the rows
+    for value in dict.fromkeys(row[key] for row in rows):
+        yield f"\n### {title} `{value}`\n"
+        yield from table((head, "meaning"), ((name(row), described(row)) for row in rows if row[key] == value))
+
+
+LEVELS = ("error", "warn", "info", "debug")
 tables = {
-    "events": table(("event", "level", "meaning", "action"),
-                    ((paired(r), r["level"], linked(r["means"]), linked(r["remedy"])) for r in of["event"])),
+    "events": grouped(sorted(of["event"], key=lambda r: LEVELS.index(r["level"])), "level", "Level", "event", paired),
     "errors": table(("code", "name", "meaning", "action"),
                     ((str(r["number"]), f"`{r['name']}` {r['text']}", linked(r["means"]), linked(r["remedy"]))
                      for r in of["error"])),
-    "statuses": table(("program", "status", "meaning", "action"),
-                      ((f"`{r['name']}`", str(r["number"]), linked(r["means"]), linked(r["remedy"]))
-                       for r in of["exit"])),
+    "statuses": grouped(of["exit"], "name", "Program", "status", lambda r: str(r["number"])),
 }
 page = root / "docs/reference/events.md"
 text = page.read_text()
