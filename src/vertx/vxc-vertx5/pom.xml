@@ -72,7 +72,7 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
       <version>${vertx5.version}</version>
-      <scope>test</scope>
+      <scope>provided</scope> <!-- the Javadoc includes BopSessionStore -->
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
