@@ -163,8 +163,9 @@ public abstract class ClusterManagerBase {
 
     /**
      * Adds a listener, before or after joining. It first receives the current state, and is not notified when Vert.x
-     * closes. Like a node with HA, a node that has had a listener is suspended before other nodes can see it leave, and
-     * has a close grace period of at least 3 s.
+     * closes. Like a node with HA, a node that has a listener is suspended before other nodes can see it leave, and
+     * has a close grace period of at least 3 s. The listener outlives the calling verticle, until it is
+     * {@linkplain #removeConnectionListener removed}.
      */
     public synchronized void addConnectionListener(ConnectionListener listener) {
         connectionListeners.add(Objects.requireNonNull(listener, "listener"));
@@ -173,7 +174,10 @@ public abstract class ClusterManagerBase {
         }
     }
 
-    /** Removes a listener. Only a notification that is already running can still follow. */
+    /**
+     * Removes a listener, if it was added. Only a notification that is already running can still follow. Without
+     * listeners and HA, the node returns to its configured close grace period.
+     */
     public synchronized void removeConnectionListener(ConnectionListener listener) {
         connectionListeners.removeIf(each -> each == listener);
         if (node != null) {
@@ -181,12 +185,23 @@ public abstract class ClusterManagerBase {
         }
     }
 
-    /** Adds a listener. One that is added before joining applies to every cluster that this manager joins. */
+    /**
+     * Adds a listener. It outlives the calling verticle, until it is {@linkplain #removeNodeListener removed}. One that
+     * is added before joining applies to every cluster that this manager joins.
+     */
     public synchronized void nodeListener(NodeListener listener) {
         if (owner != null) {
             node.nodeListener(listener);
         } else if (listener != null) {
             early.add(listener);
+        }
+    }
+
+    /** Removes a listener, if it was added. Only a notification that is already running can still follow. */
+    public synchronized void removeNodeListener(NodeListener listener) {
+        early.removeIf(each -> each == listener);
+        if (node != null) {
+            node.members.removeListener(listener);
         }
     }
 

@@ -220,12 +220,15 @@ public final class ClusterNode {
     void addConnectionListener(ConnectionListener listener) {
         connection.add(listener);
         if (isActive()) {
-            session.suspendAhead();
+            session.updateWarning();
         }
     }
 
     void removeConnectionListener(ConnectionListener listener) {
         connection.remove(listener);
+        if (isActive()) {
+            session.updateWarning();
+        }
     }
 
     public NodeInfo info() {

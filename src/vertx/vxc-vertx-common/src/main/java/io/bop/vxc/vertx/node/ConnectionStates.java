@@ -1,20 +1,17 @@
 package io.bop.vxc.vertx.node;
 
-import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** A node's {@link ConnectionState} and its listeners. Each transition may be repeated. Thread-safe. */
 final class ConnectionStates {
-    private final Supplier<Executor> executors;
-    private final Map<ConnectionListener, Executor> listeners = new IdentityHashMap<>();
+    private final Listeners<ConnectionListener> listeners;
     private ConnectionState state; // null before the join
     private boolean closed;
 
     /** @param executors supplies one for each listener, which runs its tasks in order */
     ConnectionStates(Supplier<Executor> executors) {
-        this.executors = executors;
+        listeners = new Listeners<>(executors);
     }
 
     synchronized ConnectionState current() {
@@ -22,20 +19,16 @@ final class ConnectionStates {
     }
 
     synchronized boolean hasListeners() {
-        return !listeners.isEmpty();
+        return !listeners.all().isEmpty();
     }
 
     /** The listener first receives the current state, so that it cannot miss a change. */
     synchronized void add(ConnectionListener listener) {
-        if (!listeners.containsKey(listener)) {
-            listeners.put(listener, executors.get());
-            if (state != null) {
-                send(listener, current());
-            }
+        if (listeners.add(listener) && state != null) {
+            send(listener, current());
         }
     }
 
-    /** Notifications that have not started are dropped. */
     synchronized void remove(ConnectionListener listener) {
         listeners.remove(listener);
     }
@@ -68,20 +61,11 @@ final class ConnectionStates {
     private void enter(ConnectionState next) {
         if (!closed) {
             state = next;
-            listeners.keySet().forEach(listener -> send(listener, next));
+            listeners.all().forEach(listener -> send(listener, next));
         }
     }
 
     private void send(ConnectionListener listener, ConnectionState value) {
-        Executor executor = listeners.get(listener);
-        executor.execute(() -> {
-            if (isRegistered(listener, executor)) {
-                listener.stateChanged(value);
-            }
-        });
-    }
-
-    private synchronized boolean isRegistered(ConnectionListener listener, Executor executor) {
-        return listeners.get(listener) == executor;
+        listeners.send(listener, () -> listener.stateChanged(value));
     }
 }

@@ -49,6 +49,10 @@ final class Membership {
         (emptyWhenCutOff ? legacyListeners : observers).add(listener);
     }
 
+    synchronized void removeListener(NodeListener listener) {
+        (emptyWhenCutOff ? legacyListeners : observers).remove(listener);
+    }
+
     synchronized void haListener(NodeListener listener) {
         haListener = listener;
         observers.add(listener);
