@@ -55,6 +55,7 @@
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.7</vertx5.discovery.version>
     <micrometer.version>1.17.0</micrometer.version>
+    <kotlin.version>2.2.21</kotlin.version>
     <assertj.version>3.27.7</assertj.version>
     <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->
     <awaitility.version>1.7.0</awaitility.version>
@@ -97,6 +98,12 @@
         <groupId>io.bop</groupId>
         <artifactId>vxc-vertx-scenarios</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>${kotlin.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>junit</groupId>

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The classes that Java serialization may write and read: JDK value types and those that the application adds. Data in
- * a shared map cannot instantiate any other class. An array is allowed if its element type is. A class's serializable
- * superclasses, nested classes, enums and field types must be on the list too. Immutable.
+ * The classes that Java serialization may write and read: JDK and Kotlin value types, and those that the application
+ * adds. Data in a shared map cannot instantiate any other class. An array is allowed if its element type is. A class's
+ * serializable superclasses, nested classes, enums and field types must be on the list too. Immutable.
  */
 public final class AllowList {
     private static final Pattern WILDCARD = Pattern.compile("\\.\\*{1,2}$");
@@ -76,6 +76,19 @@ public final class AllowList {
         "java.util.concurrent.locks.ReentrantLock$NonfairSync", "java.util.concurrent.locks.ReentrantLock$Sync",
     };
 
+    /** Kotlin's standard library, without lambdas, lazy values, exceptions and reflection. */
+    private static final String[] KOTLIN = {
+        "kotlin.Pair", "kotlin.Result", "kotlin.Result$Failure", "kotlin.Triple",
+        "kotlin.collections.EmptyList", "kotlin.collections.EmptyMap", "kotlin.collections.EmptySet",
+        "kotlin.collections.builders.SerializedCollection", "kotlin.collections.builders.SerializedMap",
+        "kotlin.enums.EnumEntriesSerializationProxy",
+        "kotlin.text.CharCategory", "kotlin.text.CharDirectionality", "kotlin.text.Regex$Serialized",
+        "kotlin.text.RegexOption",
+        "kotlin.time.DurationUnit", "kotlin.time.InstantSerialized", "kotlin.uuid.UuidSerialized",
+        // element types of arrays, such as the one in listOf(a, b)
+        "kotlin.enums.EnumEntries", "kotlin.text.Regex", "kotlin.time.Instant", "kotlin.uuid.Uuid",
+    };
+
     private final Set<String> classes = new HashSet<>();
     /** Their classes, but not those of the packages below … */
     private final Set<String> packages = new HashSet<>();
@@ -86,7 +99,7 @@ public final class AllowList {
     }
 
     /**
-     * Returns a list of the JDK value types and the given patterns.
+     * Returns a list of the JDK and Kotlin value types and the given patterns.
      *
      * @param patterns {@code com.acme.Order} for a class, {@code com.acme.*} for a package, {@code com.acme.**} for a
      *     package and its subpackages
@@ -95,6 +108,7 @@ public final class AllowList {
     public static AllowList of(Collection<String> patterns) {
         AllowList list = new AllowList();
         Arrays.asList(JDK).forEach(list::add);
+        Arrays.asList(KOTLIN).forEach(list::add);
         patterns.forEach(list::add);
         return list;
     }

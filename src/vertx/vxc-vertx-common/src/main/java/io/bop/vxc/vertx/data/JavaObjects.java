@@ -10,6 +10,7 @@ import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.ObjectStreamException;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -35,6 +36,7 @@ final class JavaObjects {
      * steps. The clock is looked at before each element, and adding one takes no longer than building it did.
      */
     static final int READ_MS_MAX = 5000;
+    private static final String KOTLIN_BUILDERS = "kotlin.collections.builders.";
 
     private final AllowList allowed;
     private final int depthMax;
@@ -57,9 +59,10 @@ final class JavaObjects {
     }
 
     Object read(byte[] bytes) throws Exception {
-        try (Input input = new Input(new TimedInput(bytes, readMsMax))) {
+        int lengthMax = Math.max(bytes.length, ARRAY_LENGTH_GRANTED);
+        try (Input input = new Input(new TimedInput(bytes, readMsMax), lengthMax)) {
             SerialFilter filter = SerialFilter.install(input, "maxdepth=" + depthMax + ";maxrefs=" + REFERENCES_MAX
-                    + ";maxarray=" + Math.max(bytes.length, ARRAY_LENGTH_GRANTED));
+                    + ";maxarray=" + lengthMax);
             try {
                 return input.readObject();
             } catch (InvalidClassException e) {
@@ -107,13 +110,42 @@ final class JavaObjects {
     }
 
     private final class Input extends ObjectInputStream {
-        Input(InputStream in) throws IOException {
+        private final int lengthMax;
+        private boolean hasKotlinBuilder;
+        private boolean sizeMayFollow;
+
+        Input(InputStream in, int lengthMax) throws IOException {
             super(in);
+            this.lengthMax = lengthMax;
+        }
+
+        @Override
+        public byte readByte() throws IOException {
+            byte value = super.readByte();
+            sizeMayFollow = hasKotlinBuilder && (value == 0 || value == 1);
+            return value;
+        }
+
+        /**
+         * Kotlin's built collections read a tag of 0 or 1 and a size, and allocate that size without consulting the
+         * filter. Only the stack identifies the reader, which is slow and therefore checked last.
+         */
+        @Override
+        public int readInt() throws IOException {
+            int value = super.readInt();
+            if (sizeMayFollow && value > lengthMax && Arrays.stream(new Throwable().getStackTrace()).limit(2)
+                    .anyMatch(frame -> frame.getClassName().startsWith(KOTLIN_BUILDERS))) {
+                throw new ValueException("a serialized object exceeds a limit: a Kotlin collection claims " + value
+                        + " elements, which is more than its size in bytes");
+            }
+            sizeMayFollow = false;
+            return value;
         }
 
         @Override
         protected Class<?> resolveClass(ObjectStreamClass description) throws ClassNotFoundException {
             check(description.getName(), "deserialized");
+            hasKotlinBuilder |= description.getName().startsWith(KOTLIN_BUILDERS);
             return Classes.load(description.getName());
         }
 
