@@ -47,7 +47,7 @@ public class SharedWatch {
     private volatile WatchTarget target;
     // The following are guarded by this.
     private final Queue<WatchEvent> waiting = new LinkedList<>(); // a null element is a MISSED
-    private final List<Runnable> cancelHooks = new ArrayList<>(); // of the undeployment
+    private final List<Runnable> cancelHooks = new ArrayList<>(); // of the undeployment and the live reload
     private Context context;
     private Context successor; // replaces the context when no handler runs; null: none
     private int handlersRunning; // on virtual threads, several can be suspended
@@ -106,6 +106,7 @@ public class SharedWatch {
     private CompletionStage<Void> start(WatchTarget watched, boolean outlivesVerticle) {
         target = watched;
         Context caller = context;
+        cancelOnClose(node.runOnReload(this::release));
         if (outlivesVerticle && caller.deploymentID() != null && !node.config().closeWatchesOnUndeploy()
                 && !node.isInSingleton(caller)) {
             onUndeploy(caller, () -> outlive(caller));
@@ -117,10 +118,13 @@ public class SharedWatch {
 
     /** The undeployment does not wait for the cluster. If it has already happened, the action runs immediately. */
     private void onUndeploy(Context owner, Runnable action) {
-        Runnable cancel = node.onUndeploy(owner, () -> {
+        cancelOnClose(node.onUndeploy(owner, () -> {
             action.run();
             return CompletableFuture.completedFuture(null);
-        });
+        }));
+    }
+
+    private void cancelOnClose(Runnable cancel) {
         synchronized (this) {
             if (!closed) {
                 cancelHooks.add(cancel);

@@ -6,12 +6,15 @@ import io.bop.vxc.VxcLock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VertxException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * This node's participation in an {@link Election}. It campaigns until it is closed, the verticle that created it is
@@ -38,7 +41,7 @@ public final class Candidate {
     private volatile Leadership leadership; // until its verticle has stopped; or null
     private volatile boolean closing;
     // The following are used on the dispatcher.
-    private Runnable removeHook = () -> { };
+    private final List<Runnable> cancelHooks = new ArrayList<>();
     private CompletableFuture<Void> cancelAcquire = new CompletableFuture<>();
     private boolean starting;
     private long pauseMs = PAUSE_MS_MIN;
@@ -73,8 +76,10 @@ public final class Candidate {
     /** The first attempt does not wait, so that the caller learns of a failure or of the first start. */
     CompletionStage<Candidate> open() {
         elections.dispatch(() -> {
+            Supplier<CompletionStage<?>> release = () -> withdraw(node.config().sessionTimeoutMs());
+            cancelHooks.add(node.liveReload.onReload(release));
             if (context.deploymentID() != null) { // the close sequence covers the other contexts
-                removeHook = node.onUndeploy(context, () -> withdraw(node.config().sessionTimeoutMs()));
+                cancelHooks.add(node.onUndeploy(context, release));
             }
             campaign(0);
         });
@@ -259,7 +264,7 @@ public final class Candidate {
     }
 
     private void finish() {
-        removeHook.run();
+        cancelHooks.forEach(Runnable::run);
         elections.remove(this);
         opened.completeExceptionally(new VertxException("the campaign in election " + name + " was canceled because its"
                 + " verticle was undeployed or Vert.x closed", true));

@@ -13,9 +13,11 @@ import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
@@ -39,6 +41,9 @@ public abstract class ClusterManagerBase {
     private final Set<Vertx> refused = Collections.newSetFromMap(new WeakHashMap<>()); // guarded by this
     private final List<NodeListener> early = new ArrayList<>(); // set before joining; guarded by this
     private final List<ConnectionListener> connectionListeners = new ArrayList<>(); // guarded by this
+    // The following cancel the removal of a listener at a live reload, and are guarded by this.
+    private final Map<NodeListener, Runnable> nodeHooks = new IdentityHashMap<>();
+    private final Map<ConnectionListener, Runnable> connectionHooks = new IdentityHashMap<>();
     private String id; // guarded by this
     private Vertx owner; // guarded by this; null: no Vert.x has joined by this manager, or it has left
     private volatile ClusterNode node;
@@ -67,6 +72,7 @@ public abstract class ClusterManagerBase {
             joining = new ClusterNode(getNodeId(), VxcConfig.load(given, givenContext), vertx, host);
             owner = vertx;
             node = joining;
+            nodeHooks.clear();
             addressCheck = new AddressCheck(joining, host.log());
             joining.nodeListener(addressCheck);
             early.forEach(joining::nodeListener);
@@ -171,6 +177,8 @@ public abstract class ClusterManagerBase {
         connectionListeners.add(Objects.requireNonNull(listener, "listener"));
         if (node != null) {
             node.addConnectionListener(listener);
+            connectionHooks.computeIfAbsent(listener,
+                    added -> node.runOnReload(() -> removeConnectionListener(added)));
         }
     }
 
@@ -182,6 +190,7 @@ public abstract class ClusterManagerBase {
         connectionListeners.removeIf(each -> each == listener);
         if (node != null) {
             node.removeConnectionListener(listener);
+            Optional.ofNullable(connectionHooks.remove(listener)).ifPresent(Runnable::run);
         }
     }
 
@@ -192,6 +201,7 @@ public abstract class ClusterManagerBase {
     public synchronized void nodeListener(NodeListener listener) {
         if (owner != null) {
             node.nodeListener(listener);
+            nodeHooks.computeIfAbsent(listener, added -> node.runOnReload(() -> removeNodeListener(added)));
         } else if (listener != null) {
             early.add(listener);
         }
@@ -202,6 +212,7 @@ public abstract class ClusterManagerBase {
         early.removeIf(each -> each == listener);
         if (node != null) {
             node.members.removeListener(listener);
+            Optional.ofNullable(nodeHooks.remove(listener)).ifPresent(Runnable::run);
         }
     }
 

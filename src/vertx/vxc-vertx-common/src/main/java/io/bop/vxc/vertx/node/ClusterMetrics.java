@@ -46,5 +46,9 @@ public final class ClusterMetrics implements MeterBinder {
             return undeployed;
         });
         meters.keepUntil(undeployed, hook);
+        Stages.then(undeployed, node.runOnReload(() -> {
+            hook.run();
+            undeployed.complete(null);
+        }));
     }
 }

@@ -14,6 +14,7 @@ import io.bop.vxc.vertx.data.SharedMultimap;
 import io.bop.vxc.vertx.data.SharedSet;
 import io.bop.vxc.vertx.data.SyncMap;
 import io.bop.vxc.vertx.data.Values;
+import io.bop.vxc.vertx.impl.LiveReload;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -68,6 +69,7 @@ public final class ClusterNode {
     final HolderSessions holders = new HolderSessions(this);
     final Readiness readiness;
     final CloseSequence closing;
+    final LiveReload liveReload;
 
     private final String id;
     private final Vertx vertx;
@@ -93,6 +95,7 @@ public final class ClusterNode {
                 new OrderedThreads(failure -> log.error("a cluster listener threw an exception", failure));
         Stages.logTo(log);
         dispatcher = threads.create("dispatch");
+        liveReload = new LiveReload(vertx, dispatcher);
         session = new NodeSession(this, host);
         lifecycle = session.lifecycle;
         server = new EmbeddedServer(id, config, log);
@@ -388,6 +391,11 @@ public final class ClusterNode {
      */
     public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
         return host.onUndeploy(context, release);
+    }
+
+    /** See {@link LiveReload#runOnReload}. */
+    public Runnable runOnReload(Runnable action) {
+        return liveReload.runOnReload(action);
     }
 
     /** See {@link Host#detach}. */
