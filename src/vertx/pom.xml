@@ -55,7 +55,6 @@
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.7</vertx5.discovery.version>
     <micrometer.version>1.17.0</micrometer.version>
-    <kotlin.version>2.2.21</kotlin.version>
     <assertj.version>3.27.7</assertj.version>
     <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->
     <awaitility.version>1.7.0</awaitility.version>
@@ -98,12 +97,6 @@
         <groupId>io.bop</groupId>
         <artifactId>vxc-vertx-scenarios</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains.kotlin</groupId>
-        <artifactId>kotlin-stdlib</artifactId>
-        <version>${kotlin.version}</version>
-        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>junit</groupId>
@@ -220,6 +213,15 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.11.2</version>
           <configuration>
+            <!-- Only the supported API (tests/java/boundary). Internals in the other packages are @hidden. -->
+            <excludePackageNames>*.impl:*.impl.*:io.bop.vxc.core:io.bop.vxc.tls:io.bop.vxc.wire</excludePackageNames>
+            <sourceFileExcludes> <!-- Javadoc 17 still shows the constants and nested types of a hidden type -->
+              <sourceFileExclude>**/config/ManagedServer.java</sourceFileExclude>
+              <sourceFileExclude>**/config/NearCacheLimits.java</sourceFileExclude>
+              <sourceFileExclude>**/net/Loop.java</sourceFileExclude>
+            </sourceFileExcludes>
+            <show>public</show>
+            <use>false</use> <!-- most uses of a type are internal -->
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
@@ -343,6 +345,30 @@
       <modules>
         <module>example-quarkus</module>
       </modules>
+    </profile>
+    <!-- A manager inherits most of its API, so its Javadoc includes the modules that it depends on. -->
+    <profile>
+      <id>manager-javadoc</id>
+      <activation>
+        <file><exists>${basedir}/src/main/java/io/bop/vxc/vertx/BopClusterManager.java</exists></file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourcepath>src/main/java;../vxc-vertx-common/src/main/java;../vxc-client/src/main/java</sourcepath>
+              <additionalDependencies> <!-- optional in vxc-vertx-common -->
+                <additionalDependency>
+                  <groupId>io.micrometer</groupId>
+                  <artifactId>micrometer-core</artifactId>
+                  <version>${micrometer.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- for tests/bench: a Vert.x node with each cluster manager -->
     <profile>

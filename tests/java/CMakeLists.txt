@@ -66,6 +66,7 @@ foreach(line IN LISTS lines)
     endif()
 endforeach()
 
+vxc_add_test(java.boundary TIER java COMPILES REQUIRES build.java COMMAND tests/java/boundary/run)
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
 vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
     COMMAND tests/integration/install/documents.sh --java docs/tutorial.md)

@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-/** Receives the outcome of each call of a client, for metrics. See {@link VxcOptions#callObserver}. */
+/** Receives the outcome of each call of a client, for metrics. See {@link VxcOptions#callObserver(CallObserver)}. */
 @FunctionalInterface
 public interface CallObserver {
     /**

@@ -57,7 +57,8 @@ public interface ClientListener {
 
     /**
      * Called after a reconnect if the session is alive, but the server has removed its registrations because of
-     * {@link VxcOptions#withdrawRegistrationsMs} or {@link VxcOptions#locksOutlastGrace}. Add them again.
+     * {@link VxcOptions#withdrawRegistrationsMs(long)} or {@link VxcOptions#locksOutlastGrace(boolean)}. Add them
+     * again.
      */
     default void registrationsWithdrawn() {
     }

@@ -42,7 +42,7 @@ public abstract class Handle<H extends Handle<H>> {
 
     /**
      * Returns a copy of this handle that allows stale reads: any node may serve them from its local state, within the
-     * client's {@linkplain VxcOptions#maxStalenessMs staleness limit}.
+     * client's {@linkplain VxcOptions#maxStalenessMs(long) staleness limit}.
      */
     public H stale() {
         return with(mode.withStale(true));
@@ -65,6 +65,7 @@ public abstract class Handle<H extends Handle<H>> {
      * session. Use it for a series of writes that must not continue in a later session. Reads are not affected.
      *
      * @param session a session id, or 0 for the default behavior
+     * @hidden
      */
     public H inSession(long session) {
         return with(mode.withSession(session));

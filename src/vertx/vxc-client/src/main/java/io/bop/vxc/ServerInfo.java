@@ -2,6 +2,7 @@ package io.bop.vxc;
 
 /** Describes the node that the client is connected to. Immutable. */
 public final class ServerInfo {
+    /** @hidden */
     public static final ServerInfo UNKNOWN = new ServerInfo(0, new byte[0], "", false);
 
     private final long nodeId;
@@ -13,14 +14,17 @@ public final class ServerInfo {
     private final String site;
     private final boolean sharedLockSessions;
 
+    /** @hidden */
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary) {
         this(nodeId, clusterId, version, primary, false);
     }
 
+    /** @hidden */
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents) {
         this(nodeId, clusterId, version, primary, deltaEvents, 0, "");
     }
 
+    /** @hidden */
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
             String site) {
         this(nodeId, clusterId, version, primary, deltaEvents, epoch, site, false);
@@ -38,12 +42,20 @@ public final class ServerInfo {
         this.deltaEvents = deltaEvents;
     }
 
-    /** Returns a copy with the given role. */
+    /**
+     * Returns a copy with the given role.
+     *
+     * @hidden
+     */
     public ServerInfo as(boolean primary) {
         return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, sharedLockSessions);
     }
 
-    /** Returns a copy with the given value of {@link #hasSharedLockSessions}. */
+    /**
+     * Returns a copy with the given value of {@link #hasSharedLockSessions}.
+     *
+     * @hidden
+     */
     public ServerInfo withSharedLockSessions(boolean shared) {
         return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, shared);
     }
@@ -76,7 +88,7 @@ public final class ServerInfo {
         return primary;
     }
 
-    /** Whether the node announced the feature that {@link VxcOptions#deltaEvents} requests. */
+    /** Whether the node announced the feature that {@link VxcOptions#deltaEvents(boolean)} requests. */
     public boolean supportsDeltaEvents() {
         return deltaEvents;
     }

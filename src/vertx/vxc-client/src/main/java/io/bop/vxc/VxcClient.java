@@ -45,12 +45,12 @@ import java.util.function.LongConsumer;
  *
  * <p>Every stage completes, with a result or a failure, by the call's timeout at the latest. At most
  * {@link Limits#PENDING_MAX} calls and {@link Limits#PENDING_BYTES_MAX} bytes are in flight. Further calls fail
- * immediately with EBUSY, or wait in a {@linkplain VxcOptions#queueMax queue}.
+ * immediately with EBUSY, or wait in a {@linkplain VxcOptions#queueMax(int) queue}.
  *
- * <p>Thread-safe. Each client has one I/O thread. Stages complete and listeners run on {@linkplain VxcOptions#executor
- * the executor} in a single order, in which a write's stage completes after the events that the write caused. Code on
- * the executor must not block on a stage of the same client. The stages of a {@linkplain Handle#direct direct} handle
- * keep that order, but may complete on the I/O thread.
+ * <p>Thread-safe. Each client has one I/O thread. Stages complete and listeners run on {@linkplain
+ * VxcOptions#executor(java.util.concurrent.Executor) the executor} in a single order, in which a write's stage
+ * completes after the events that the write caused. Code on the executor must not block on a stage of the same client.
+ * The stages of a {@linkplain Handle#direct direct} handle keep that order, but may complete on the I/O thread.
  */
 public final class VxcClient implements AutoCloseable {
     /** Disables the timeout of {@link #openSession(long, String, long)}. */
@@ -249,7 +249,8 @@ public final class VxcClient implements AutoCloseable {
      * cannot be restored. Each call replaces the previous one, and zeros restore the default.
      *
      * @param graceMs the minimum time that the server waits for this client after its connection closes, if it does not
-     *     wait for the whole session timeout ({@link VxcOptions#closeGraceMs}). Allow enough time to find a new primary
+     *     wait for the whole session timeout ({@link VxcOptions#closeGraceMs(long)}). Allow enough time to find a new
+     *     primary
      */
     public void doubtAhead(long aheadMs, long graceMs) {
         if (aheadMs < 0 || graceMs < 0 || graceMs > 0xffffffffL) {
@@ -435,6 +436,8 @@ public final class VxcClient implements AutoCloseable {
     /**
      * Returns the id of the session if it has a lock on which the application may still rely, and otherwise 0. A write
      * that is made meanwhile is never sent in a later session, where it could overwrite the next holder's data.
+     *
+     * @hidden
      */
     public long lockSession() {
         return locks.session();

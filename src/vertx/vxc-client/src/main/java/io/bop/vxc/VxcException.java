@@ -35,13 +35,21 @@ public final class VxcException extends RuntimeException {
         return new VxcException(error, message, true, false, false);
     }
 
-    /** Creates an EUNKNOWN exception for a write whose retry was denied; the first attempt may have taken effect. */
+    /**
+     * Creates an EUNKNOWN exception for a write whose retry was denied; the first attempt may have taken effect.
+     *
+     * @hidden
+     */
     public static VxcException deniedOnRetry(String reason) {
         return new VxcException(VxcError.EUNKNOWN, "the retry was denied (" + reason
                 + "); the first attempt may have taken effect", true, true, true);
     }
 
-    /** Creates an EUNKNOWN exception for a write whose retry was refused, for example for lack of space. */
+    /**
+     * Creates an EUNKNOWN exception for a write whose retry was refused, for example for lack of space.
+     *
+     * @hidden
+     */
     public static VxcException refusedOnRetry(VxcError refusal, String reason) {
         return new VxcException(VxcError.EUNKNOWN, "the retry was refused (" + refusal + ": " + reason
                 + "); the first attempt may have taken effect", true, false, true);

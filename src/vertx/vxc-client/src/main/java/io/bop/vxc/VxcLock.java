@@ -21,8 +21,8 @@ public final class VxcLock extends Handle<VxcLock> {
         /** The lock is reported as lost, and released. */
         RELEASE,
         /**
-         * The same, but only once its holder has called {@link HeldLock#lost} or {@link HeldLock#isHeld}. A holder that
-         * cannot learn of a loss continues its work, so the lock must not pass to another.
+         * The same, but only once its holder has called {@link HeldLock#lost()} or {@link HeldLock#isHeld}. A holder
+         * that cannot learn of a loss continues its work, so the lock must not pass to another.
          */
         RELEASE_IF_OBSERVED,
         /** The lock is reported as lost, and stays held in the cluster until the application releases it. */
@@ -51,8 +51,9 @@ public final class VxcLock extends Handle<VxcLock> {
     }
 
     /**
-     * Acquires the lock with its own policy. The default is {@code KEEP} with {@link VxcOptions#keepLostLocks},
-     * otherwise {@code RELEASE} for a client that has a listener, and {@code RELEASE_IF_OBSERVED} for one without.
+     * Acquires the lock with its own policy. The default is {@code KEEP} with {@link
+     * VxcOptions#keepLostLocks(boolean)}, otherwise {@code RELEASE} for a client that has a listener, and {@code
+     * RELEASE_IF_OBSERVED} for one without.
      */
     public CompletionStage<Optional<HeldLock>> acquire(long waitMs, OnDoubt onDoubt) {
         Objects.requireNonNull(onDoubt, "onDoubt");

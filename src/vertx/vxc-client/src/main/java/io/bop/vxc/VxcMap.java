@@ -41,7 +41,7 @@ public final class VxcMap extends DataHandle<VxcMap> {
     /**
      * Returns one page of keys, values or both.
      *
-     * @param cursor {@link Page#next} of the previous page, or {@code null} for the first page
+     * @param cursor {@link Page#next()} of the previous page, or {@code null} for the first page
      * @param limitRows the maximum number of rows, or 0 for the server's limit of 10,000
      */
     public CompletionStage<Page> scan(Rows what, byte[] cursor, int limitRows) {

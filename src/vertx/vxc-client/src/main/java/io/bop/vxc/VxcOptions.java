@@ -109,7 +109,7 @@ public final class VxcOptions {
     }
 
     /**
-     * Sets whether a session that holds a lock outlasts its {@linkplain #closeGraceMs grace period}. It then only
+     * Sets whether a session that holds a lock outlasts its {@linkplain #closeGraceMs(long) grace period}. It then only
      * {@linkplain ClientListener#registrationsWithdrawn loses its registrations}, and expires after the session
      * timeout. Requires {@link ServerInfo#hasSharedLockSessions}. Default: false.
      */
@@ -313,7 +313,7 @@ public final class VxcOptions {
     }
 
     /**
-     * Sets whether a {@linkplain HeldLock#lost lost} lock stays held in the cluster until the application releases it
+     * Sets whether a {@linkplain HeldLock#lost() lost} lock stays held in the cluster until the application releases it
      * or the session expires. If the session recovers, the next holder then waits until this one has stopped its work.
      * Default: false, which releases a lost lock once the application can {@linkplain VxcLock.OnDoubt know of the
      * loss}.

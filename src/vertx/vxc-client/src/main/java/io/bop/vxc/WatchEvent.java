@@ -54,9 +54,9 @@ public final class WatchEvent {
     }
 
     /**
-     * Whether this node or registration event carries only the change ({@link VxcOptions#deltaEvents}). One watch can
-     * receive both forms. A node that joined is last in the view. For registrations, apply {@link #removed} and then
-     * {@link #added}.
+     * Whether this node or registration event carries only the change ({@link VxcOptions#deltaEvents(boolean)}). One
+     * watch can receive both forms. A node that joined is last in the view. For registrations, apply {@link #removed}
+     * and then {@link #added}.
      */
     public boolean isDelta() {
         return event.kind == Kind.EVENT_MEMBERS_DELTA || event.kind == Kind.EVENT_REGISTRATIONS_DELTA;

@@ -21,7 +21,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.ObjIntConsumer;
 
-/** A client's connection: it connects, reconnects, reads and writes. It is used by one thread and never blocks. */
+/**
+ * A client's connection: it connects, reconnects, reads and writes. It is used by one thread and never blocks.
+ *
+ * @hidden
+ */
 public final class Connection {
     private final Core core;
     private final Router router;

@@ -1,6 +1,10 @@
 package io.bop.vxc.net;
 
-/** The token and the TLS files of a client, which may be replaced while it runs. */
+/**
+ * The token and the TLS files of a client, which may be replaced while it runs.
+ *
+ * @hidden
+ */
 public interface Credentials {
     /** For a client that has neither. */
     Credentials NONE = new Credentials() {

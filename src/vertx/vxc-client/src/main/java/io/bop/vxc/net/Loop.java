@@ -14,6 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * The I/O thread of a client. It drives the core and the connection, runs tasks from other threads, and blocks only in
  * its selector. When it exits for any reason, all calls complete.
+ *
+ * @hidden
  */
 public final class Loop {
     /** A task that either runs on the loop's thread or is rejected. */

@@ -17,7 +17,11 @@ public interface Resolver {
         return SystemResolver.INSTANCE;
     }
 
-    /** Never throws: the outcome is the future's. */
+    /**
+     * Never throws: the outcome is the future's.
+     *
+     * @hidden
+     */
     static void lookUp(String host, CompletableFuture<InetAddress[]> found) {
         try {
             found.complete(InetAddress.getAllByName(host));

@@ -100,7 +100,7 @@ public final class TestNode {
     }
 
     /**
-     * Ends a {@link #cutOff}, and has no effect without one.
+     * Ends a {@link #cutOff()}, and has no effect without one.
      *
      * <p>On return, the node is connected, unless the server is stopped. If its session has expired, it has rejoined
      * with the same id and consumers but without its locks or, if {@code onExpired} is {@code close}, has left and is
@@ -120,7 +120,7 @@ public final class TestNode {
      *
      * <p>On return, its locks are free and the other nodes have seen it leave. It has then rejoined with the same id
      * and consumers or, if {@code onExpired} is {@code close}, has left and is closing. A node that is {@linkplain
-     * #cutOff cut off} stays out until {@link #reconnect}, and believes that it is a member and holds its locks until
+     * #cutOff() cut off} stays out until {@link #reconnect}, and believes that it is a member and holds its locks until
      * it is suspended.
      */
     public void expireSession() {

@@ -63,13 +63,15 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         this(null);
     }
 
-    /** @param config settings that take precedence over all other sources */
+    /** Creates a manager with settings that take precedence over all other sources. */
     public BopClusterManager(JsonObject config) {
         super(config);
         VertxGeneration.require(4);
     }
 
     /**
+     * Creates a manager that uses the application's TLS context.
+     *
      * @param config may be {@code null}
      * @param sslContext for all connections to vxcd, instead of the keys {@code tls}, {@code keyStore} and {@code
      *     trustStore}; see {@link io.bop.vxc.VxcOptions#sslContext}
@@ -99,7 +101,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     }
 
     /**
-     * Runs a verticle on exactly one of the nodes that make this call: the leader of the {@linkplain #election
+     * Runs a verticle on at most one of the nodes that make this call: the leader of the {@linkplain #election
      * election} with this name. The verticle is undeployed when its lock is in doubt, and the node campaigns again.
      *
      * <p>The future completes when the verticle has started here, or another node leads. If it fails, the node is not a

@@ -28,6 +28,8 @@ import java.util.logging.Logger;
  *
  * <p>{@code DIRECTORY.log} and {@code DIRECTORY.lock} are created next to the directory. A temporary directory is
  * deleted when its vxcd stops. Thread-safe. The methods block, so do not call them on an event loop.
+ *
+ * @hidden
  */
 public final class ManagedServer {
     /** How long vxcd may take to become ready by default, in milliseconds. It may have a long Raft log to replay. */

@@ -1,6 +1,10 @@
 package io.bop.vxc.vertx.config;
 
-/** The limits and defaults of near caches. */
+/**
+ * The limits and defaults of near caches.
+ *
+ * @hidden
+ */
 public final class NearCacheLimits {
     /** Default of {@code maxEntries}, the same as in Hazelcast. */
     public static final int ENTRIES_DEFAULT = 10_000;

@@ -15,6 +15,8 @@ import java.util.function.UnaryOperator;
  * A bundled vxcd with a temporary directory that is shared with no other user, and can therefore be killed. It exists
  * for io.bop:vxc-junit5, and is not meant for applications. No file or variable configures it, except to select the
  * program. Thread-safe. The methods that start or stop it block.
+ *
+ * @hidden
  */
 public final class PrivateServer implements AutoCloseable {
     private final ManagedServer server;

@@ -22,6 +22,8 @@ import java.util.concurrent.CompletionStage;
  * so its failures are ignored.
  *
  * <p>The methods are called in the order of their declaration. All but {@link #expireDeparted} block.
+ *
+ * @hidden
  */
 public final class Roster implements AutoCloseable {
     private static final String UNFINISHED = ".new";

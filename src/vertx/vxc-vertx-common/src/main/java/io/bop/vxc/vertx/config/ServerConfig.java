@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
-/** The settings of a {@link ManagedServer}. Immutable; instances with the same settings are equal. */
+/** The settings of an embedded server. Immutable; instances with the same settings are equal. */
 public final class ServerConfig {
     /** The default port of a cluster member. It must be fixed, because the members find each other by host. */
     static final int MEMBER_PORT = 7400;
@@ -30,6 +30,7 @@ public final class ServerConfig {
      * @param directory the data directory, or {@code null} for a temporary one
      * @param port the port, or 0 for any free port
      * @param arguments additional arguments for vxcd
+     * @hidden
      */
     public ServerConfig(String binary, String directory, int port, List<String> arguments) {
         this(new JsonObject().put("binary", Objects.requireNonNull(binary, "binary")).put("directory", directory)
@@ -134,7 +135,11 @@ public final class ServerConfig {
         return json.getBoolean("standalone", false);
     }
 
-    /** Returns whether the bundled server runs alone although no setting asks for that or for a temporary server. */
+    /**
+     * Returns whether the bundled server runs alone although no setting asks for that or for a temporary server.
+     *
+     * @hidden
+     */
     public boolean isStandaloneByDefault() {
         return bundled != null && !isMember() && !isStandalone() && !isTemporary()
                 && arguments().stream().noneMatch(argument -> argument.matches(CLUSTER_ARGUMENT));

@@ -47,7 +47,7 @@ import javax.net.ssl.SSLContext;
  * <li>the JsonObject that the application passes
  * </ol>
  * An unknown key or an invalid value throws a {@link ConfigException}; an unknown {@code vxc.*} property only causes a
- * {@linkplain #warnings warning}. An empty variable or property counts as unset, except that an empty property for a
+ * {@linkplain #warnings() warning}. An empty variable or property counts as unset, except that an empty property for a
  * credential, such as {@code vxc.tls} or {@code vxc.token}, is an error.
  *
  * <p>With io.bop:vxc-node on the class path, the manager starts the vxcd in that artifact unless a source sets {@code
@@ -320,7 +320,7 @@ public final class VxcConfig {
         return json.getLong("timeoutMs");
     }
 
-    /** Includes the start of an embedded server, for which the default is {@link ManagedServer#START_MS_MAX} longer. */
+    /** Includes the start of an embedded server, for which the default is 30 s longer. */
     public long joinTimeoutMs() {
         return json.getLong("joinTimeoutMs");
     }
@@ -354,7 +354,7 @@ public final class VxcConfig {
         return json.getString("clusterPublicHost");
     }
 
-    /** Class names and patterns, for {@link io.bop.vxc.vertx.data.AllowList#of}. */
+    /** The class names and patterns that the application adds to the serialization allow-list. */
     public List<String> serializationAllow() {
         return strings(json.getJsonObject("serialization").getJsonArray("allow"));
     }
@@ -386,7 +386,11 @@ public final class VxcConfig {
         return Collections.unmodifiableList(warnings);
     }
 
-    /** Returns how to get the bundled vxcd, or why it is not started, for an application that reaches no server. */
+    /**
+     * Returns how to get the bundled vxcd, or why it is not started, for an application that reaches no server.
+     *
+     * @hidden
+     */
     public String serverAdvice() {
         return choice.advice;
     }
@@ -412,7 +416,11 @@ public final class VxcConfig {
         return options.namespace(namespace()).clientName(clientName()).timeoutMs(timeoutMs());
     }
 
-    /** Returns the options of a client that connects only to the application's own vxcd. It may resolve host names. */
+    /**
+     * Returns the options of a client that connects only to the application's own vxcd. It may resolve host names.
+     *
+     * @hidden
+     */
     public VxcOptions ownServerOptions(ManagedServer own) {
         String endpoint = own.endpoint();
         if (!usesTls() || !tlsName().equals("address") || !server().isMember()) {
@@ -430,7 +438,11 @@ public final class VxcConfig {
         }
     }
 
-    /** Returns the codec for map keys and values with this configuration. */
+    /**
+     * Returns the codec for map keys and values with this configuration.
+     *
+     * @hidden
+     */
     public Values values() {
         return new Values(AllowList.of(serializationAllow()), serializationMaxDepth());
     }

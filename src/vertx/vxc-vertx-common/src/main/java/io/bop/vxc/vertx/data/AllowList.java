@@ -10,6 +10,8 @@ import java.util.regex.Pattern;
  * The classes that Java serialization may write and read: JDK and Kotlin value types, and those that the application
  * adds. Data in a shared map cannot instantiate any other class. An array is allowed if its element type is. A class's
  * serializable superclasses, nested classes, enums and field types must be on the list too. Immutable.
+ *
+ * @hidden
  */
 public final class AllowList {
     private static final Pattern WILDCARD = Pattern.compile("\\.\\*{1,2}$");

@@ -30,6 +30,7 @@ public final class FencedData implements SharedData {
     private final ClusterNode node;
     private final DataAccess access;
 
+    /** @hidden */
     public FencedData(ClusterNode node, HeldLock lock) {
         this.node = node;
         access = DataAccess.fencedBy(node, lock);

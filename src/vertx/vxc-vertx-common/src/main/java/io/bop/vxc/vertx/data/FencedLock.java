@@ -24,11 +24,15 @@ public final class FencedLock implements Lock {
     private final Consumer<HeldLock> release;
     private final Runnable ended;
 
+    /** @hidden */
     public FencedLock(HeldLock held, Context context, Consumer<HeldLock> release) {
         this(null, held, context, release, () -> { });
     }
 
-    /** @param ended runs, possibly repeatedly, when the holder releases the lock or learns of its loss */
+    /**
+     * @param ended runs, possibly repeatedly, when the holder releases the lock or learns of its loss
+     * @hidden
+     */
     public FencedLock(ClusterNode node, HeldLock held, Context context, Consumer<HeldLock> release, Runnable ended) {
         this.ended = ended;
         this.node = node;

@@ -16,6 +16,8 @@ import java.util.function.Supplier;
  * The near caches of a node, one for each configured map that the application reads. Applications use them through
  * {@link SharedMap}. From the first get on, one heartbeat read keeps them all {@linkplain Freshness fresh}.
  * Thread-safe.
+ *
+ * @hidden
  */
 public final class NearCaches {
     private final ClusterNode node;

@@ -14,6 +14,7 @@ public final class SharedCounter implements Counter {
     private final DataAccess access;
     private final String name;
 
+    /** @hidden */
     public SharedCounter(ClusterNode node, String name) {
         this.node = node;
         this.access = new DataAccess(node);

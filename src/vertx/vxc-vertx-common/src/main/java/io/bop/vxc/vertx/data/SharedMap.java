@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 
 /**
  * A linearizable, durable, cluster-wide map that implements all {@code AsyncMap} operations, including those with a
- * TTL. Keys are compared by their bytes and values by their state; see {@link Values}. Their classes are loaded by the
+ * TTL. Keys are compared by their bytes and values by their state. Their classes are loaded by the
  * context class loader of the calling thread, and then by that of the thread that obtained the map. Thread-safe.
  *
  * <p>If the {@code nearCache} setting names the map, {@link #get} may be served from memory and is not linearizable.
@@ -51,6 +51,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     private final NearCacheConfig nearCache; // null: none
     private final DefaultTtl defaultTtl;
 
+    /** @hidden */
     public SharedMap(ClusterNode node, String name, Values values) {
         this.node = node;
         this.access = new DataAccess(node);

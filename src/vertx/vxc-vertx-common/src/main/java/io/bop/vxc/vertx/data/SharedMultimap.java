@@ -27,6 +27,7 @@ public final class SharedMultimap<K, V> {
     private final Contents<K, V> contents;
     private final Classes classes;
 
+    /** @hidden */
     public SharedMultimap(ClusterNode node, String name, Values values) {
         this.node = node;
         this.access = new DataAccess(node);
@@ -88,18 +89,18 @@ public final class SharedMultimap<K, V> {
                 (keyBytes, size) -> ObjectCall.count(size));
     }
 
-    /** Returns a copy of the key's values, which is empty if it has none. See {@link SharedSet#elements}. */
+    /** Returns a copy of the key's values, which is empty if it has none. See {@link SharedSet#elements()}. */
     public Future<Set<V>> get(K key) {
         return call().run(key, (multimap, keyBytes) -> multimap.get(keyBytes), (keyBytes, found) ->
                 found.stream().map(value -> contents.value(keyBytes, value)).collect(Collectors.toSet()));
     }
 
-    /** Returns a copy of the keys. See {@link SharedSet#elements}. */
+    /** Returns a copy of the keys. See {@link SharedSet#elements()}. */
     public Future<Set<K>> keys() {
         return call().run(VxcMultimap::keys, contents::keys);
     }
 
-    /** Returns a copy of all entries. See {@link SharedSet#elements}. */
+    /** Returns a copy of all entries. See {@link SharedSet#elements()}. */
     public Future<List<Map.Entry<K, V>>> entries() {
         return call().run(VxcMultimap::entries,
                 rows -> rows.stream().map(contents::entry).collect(Collectors.toList()));

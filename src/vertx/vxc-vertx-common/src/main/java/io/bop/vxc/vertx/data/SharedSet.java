@@ -13,10 +13,10 @@ import java.util.Set;
  * A linearizable, durable, cluster-wide set, from {@code BopClusterManager.of(vertx).getSet(name)}. Futures complete on
  * the caller's context, and classes are loaded as for a {@link SharedMap}. Thread-safe.
  *
- * <p>An element is one of the {@link Values}, and at most {@link io.bop.vxc.Limits#KEY_SIZE_MAX} bytes long when it is
- * encoded. Elements are compared by their encoding and not by {@code equals}, except that the order of the fields in a
- * JSON object does not matter. Reading an element that cannot be decoded fails with a {@link ValueException} that names
- * it; the other operations are not affected.
+ * <p>An element is anything that a map can store, and at most {@link io.bop.vxc.Limits#KEY_SIZE_MAX} bytes long when it
+ * is encoded. Elements are compared by their encoding and not by {@code equals}, except that the order of the fields in
+ * a JSON object does not matter. Reading an element that cannot be decoded fails with a {@link ValueException} that
+ * names it; the other operations are not affected.
  */
 public final class SharedSet<E> {
     private final ClusterNode node;
@@ -26,6 +26,7 @@ public final class SharedSet<E> {
     private final Contents<E, Void> contents;
     private final Classes classes;
 
+    /** @hidden */
     public SharedSet(ClusterNode node, String name, Values values) {
         this.node = node;
         this.access = new DataAccess(node);

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  * A subscription to the changes of a map, set, multimap or election. Its handler runs on the context that created the
  * watch, until {@link #close} is called, the verticle of that context is undeployed or Vert.x closes. If the node's
  * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
- * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler}. Thread-safe.
+ * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler(Handler)}. Thread-safe.
  *
  * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle
  * then continues on a new context with the same threading model.
@@ -70,6 +70,7 @@ public class SharedWatch {
      * Opens a watch of undecoded events, for the manager's own classes.
      *
      * @param handler receives each event on the caller's context, or {@code null} if events were missed
+     * @hidden
      */
     public static Future<SharedWatch> open(ClusterNode node, Supplier<WatchTarget> target,
             Consumer<WatchEvent> handler) {

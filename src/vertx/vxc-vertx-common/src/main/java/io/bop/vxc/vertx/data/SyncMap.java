@@ -46,6 +46,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     private final Classes classes;
     private final DefaultTtl defaultTtl;
 
+    /** @hidden */
     public SyncMap(ClusterNode node, String name, Values values) {
         this.node = node;
         this.access = name.equals(VERTX_HA_MAP) ? DataAccess.inAnySession(node) : new DataAccess(node);

@@ -43,6 +43,8 @@ import java.util.Arrays;
  * <tr><td>{@code o:}</td><td>other Serializable</td><td>a Java serialization stream, all of whose classes must be on
  *     the {@linkplain AllowList allow-list}</td></tr>
  * </table>
+ *
+ * @hidden
  */
 public final class Values {
     private static final int TAG_SIZE = 2;

@@ -2,7 +2,11 @@ package io.bop.vxc.vertx.node;
 
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Computes the retry delays of background work. They grow while a failure requires an operator. Thread-safe. */
+/**
+ * Computes the retry delays of background work. They grow while a failure requires an operator. Thread-safe.
+ *
+ * @hidden
+ */
 public final class Backoff {
     /** Milliseconds, half of them random: a server in trouble is asked four to eight times a second. */
     static final long DELAY_MS_MIN = 250;

@@ -29,13 +29,13 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
- * The part of the cluster manager that Vert.x 4 and 5 share: the SPI methods that are the same in both.
- *
- * <p>Quarkus copies a manager that it finds on the class path into the application at build time. It calls list getters
- * long before the manager joins, and rejects a field that is named like a property without a setter ({@code nodeId},
- * {@code nodes}, {@code nodeInfo}, {@code active}).
+ * The methods that {@code BopClusterManager} has on both Vert.x 4 and 5: membership, listeners, elections, sets and
+ * multimaps. Applications do not extend this class. Thread-safe.
  */
 public abstract class ClusterManagerBase {
+    // Quarkus copies a manager that it finds on the class path into the application at build time. It calls list
+    // getters long before the manager joins, and rejects a field that is named like a property without a setter
+    // (nodeId, nodes, nodeInfo, active).
     private final JsonObject given;
     private final SSLContext givenContext; // null: none
     private final Set<Vertx> refused = Collections.newSetFromMap(new WeakHashMap<>()); // guarded by this

@@ -48,9 +48,9 @@ import java.util.function.Supplier;
  * the event bus uses its cached registrations, and calls wait until their timeout. If the session expires, the node
  * rejoins under the same id, without its locks.
  *
- * <p>Thread-safe. Only {@linkplain #syncMap sync maps} block. Stages complete on the dispatcher, a single thread that
- * preserves Raft log order. Those of maps, counters and locks are {@linkplain io.bop.vxc.Handle#direct direct}: they
- * may complete on a client's I/O thread, so they must move to a context before they run application code.
+ * <p>Thread-safe. Only sync maps block. Stages complete on the dispatcher, a single thread that preserves Raft log
+ * order. Those of maps, counters and locks are {@linkplain io.bop.vxc.Handle#direct direct}: they may complete on a
+ * client's I/O thread, so they must move to a context before they run application code.
  */
 public final class ClusterNode {
     // The parts that NodeSession and CloseSequence drive.
@@ -83,7 +83,10 @@ public final class ClusterNode {
     private final NearCaches nearCaches;
     private volatile NodeInfo info;
 
-    /** @param id the node id, which is fixed for the lifetime of the Vert.x instance */
+    /**
+     * @param id the node id, which is fixed for the lifetime of the Vert.x instance
+     * @hidden
+     */
     public ClusterNode(String id, VxcConfig config, Vertx vertx, Host host) {
         this.id = id;
         this.config = config;
@@ -119,6 +122,8 @@ public final class ClusterNode {
     /**
      * Joins the cluster, or fails with a message that suggests a remedy. A node cannot join again after a failure or
      * after leaving.
+     *
+     * @hidden
      */
     public CompletionStage<Void> join() {
         if (!lifecycle.join()) {
@@ -159,6 +164,8 @@ public final class ClusterNode {
     /**
      * Atomically releases everything that the node owns. Always completes, is idempotent, and may be called during a
      * join.
+     *
+     * @hidden
      */
     public CompletionStage<Void> leave() {
         return closing.leave(true);
@@ -167,11 +174,14 @@ public final class ClusterNode {
     /**
      * Closes the connections without leaving, as if the process had crashed: the node, its registrations and its locks
      * remain until its session expires. For tests. Always completes, and later calls fail as after {@link #leave}.
+     *
+     * @hidden
      */
     public CompletionStage<Void> abandon() {
         return closing.leave(false);
     }
 
+    /** @hidden */
     public boolean isActive() {
         return lifecycle.isActive();
     }
@@ -180,6 +190,8 @@ public final class ClusterNode {
      * Returns the configured host or, by default, the local address of the connection to the cluster, which is
      * {@code null} before the first connection. A cluster member that reaches its own vxcd over loopback returns the
      * address at which the other members reach its machine.
+     *
+     * @hidden
      */
     public String clusterHost() {
         if (config.clusterHost() != null) {
@@ -197,19 +209,26 @@ public final class ClusterNode {
 
     // ---- nodes ----
 
+    /** Returns the node id. */
     public String id() {
         return id;
     }
 
+    /** Returns the effective configuration and its sources. */
     public VxcConfig config() {
         return config;
     }
 
-    /** Returns a copy of the node ids in join order. While the node is not connected, they are the last known ones. */
+    /**
+     * Returns a copy of the node ids in join order. While the node is not connected, they are the last known ones.
+     *
+     * @hidden
+     */
     public List<String> nodes() {
         return new ArrayList<>(members.nodes());
     }
 
+    /** @hidden */
     public void nodeListener(NodeListener listener) {
         if (listener != null && !ha.supervise(listener)) {
             members.listener(listener);
@@ -234,11 +253,16 @@ public final class ClusterNode {
         }
     }
 
+    /** @hidden */
     public NodeInfo info() {
         return info;
     }
 
-    /** Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join. */
+    /**
+     * Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join.
+     *
+     * @hidden
+     */
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
         server.warning.eventBusAdvertised(info.host());
@@ -261,6 +285,7 @@ public final class ClusterNode {
         });
     }
 
+    /** @hidden */
     public CompletionStage<NodeInfo> infoOf(String nodeId) {
         return call(() -> dispatcher.call(() -> directory.get(nodeId)));
     }
@@ -285,11 +310,16 @@ public final class ClusterNode {
 
     // ---- registrations ----
 
+    /** @hidden */
     public CompletionStage<Void> addRegistration(String address, RegistrationInfo registration) {
         return call(() -> registrations.add(address, registration));
     }
 
-    /** Removes a registration. It does nothing after leaving, because closing the session has removed it. */
+    /**
+     * Removes a registration. It does nothing after leaving, because closing the session has removed it.
+     *
+     * @hidden
+     */
     public CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
         return isActive() ? urgentStops.unlessUrgent(registrations.remove(address, registration))
                 : CompletableFuture.completedFuture(null);
@@ -298,6 +328,8 @@ public final class ClusterNode {
     /**
      * Returns the registrations of an address. It fails with a ReplyException, the only type of failure that the event
      * bus passes on to the sender of a request.
+     *
+     * @hidden
      */
     public CompletionStage<List<RegistrationInfo>> registrations(String address) {
         CompletableFuture<List<RegistrationInfo>> found = new CompletableFuture<>();
@@ -309,10 +341,12 @@ public final class ClusterNode {
 
     // ---- data ----
 
+    /** @hidden */
     public <K, V> AsyncMap<K, V> asyncMap(String name) {
         return new SharedMap<>(this, Objects.requireNonNull(name, "name"), values);
     }
 
+    /** @hidden */
     public <K, V> Map<K, V> syncMap(String name) {
         SyncMap<K, V> map = new SyncMap<>(this, Objects.requireNonNull(name, "name"), values);
         return name.equals(HaRegistry.MAP) ? haInfoMap(map) : map;
@@ -323,19 +357,26 @@ public final class ClusterNode {
         return (Map<K, V>) new HaInfoMap(id, (Map<String, String>) map, ha);
     }
 
+    /** @hidden */
     public <E> SharedSet<E> set(String name) {
         return new SharedSet<>(this, Objects.requireNonNull(name, "name"), values);
     }
 
+    /** @hidden */
     public <K, V> SharedMultimap<K, V> multimap(String name) {
         return new SharedMultimap<>(this, Objects.requireNonNull(name, "name"), values);
     }
 
+    /** @hidden */
     public Counter counter(String name) {
         return new SharedCounter(this, Objects.requireNonNull(name, "name"));
     }
 
-    /** Acquires a lock. Fails with "Timed out waiting to get lock …" if it is not granted in time. */
+    /**
+     * Acquires a lock. Fails with "Timed out waiting to get lock …" if it is not granted in time.
+     *
+     * @hidden
+     */
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
         Context context = vertx.getOrCreateContext();
         return call(() -> activity.lockWait(locks.acquire(name, timeoutMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, null)
@@ -351,10 +392,12 @@ public final class ClusterNode {
 
     // ---- for what is shared ----
 
+    /** @hidden */
     public Vertx vertx() {
         return vertx;
     }
 
+    /** @hidden */
     public NearCaches nearCaches() {
         return nearCaches;
     }
@@ -366,18 +409,30 @@ public final class ClusterNode {
         return call(() -> sessions.retried(() -> call.apply(client())));
     }
 
-    /** The same if {@code session} is 0. Otherwise it must bind its writes to that session, and is not retried. */
+    /**
+     * The same if {@code session} is 0. Otherwise it must bind its writes to that session, and is not retried.
+     *
+     * @hidden
+     */
     public <T> CompletionStage<T> inSession(long session, Function<VxcClient, CompletionStage<T>> call) {
         return session == 0 ? inSession(call) : call(() -> call.apply(client()));
     }
 
-    /** Returns the session of the caller's locks and leaderships, otherwise that of the node's, or 0 without any. */
+    /**
+     * Returns the session of the caller's locks and leaderships, otherwise that of the node's, or 0 without any.
+     *
+     * @hidden
+     */
     public long lockSession() {
         long ofCaller = holders.ofCaller();
         return ofCaller == 0 && isActive() ? locks.session() : ofCaller;
     }
 
-    /** Returns whether the context belongs to a singleton verticle, or to a verticle that one has deployed. */
+    /**
+     * Returns whether the context belongs to a singleton verticle, or to a verticle that one has deployed.
+     *
+     * @hidden
+     */
     public boolean isInSingleton(Context context) {
         return host.isInSingleton(context);
     }
@@ -388,32 +443,53 @@ public final class ClusterNode {
      * undeployment waits for its result, which therefore must not depend on the cluster.
      *
      * @return cancels the call. The caller must keep it, because Vert.x 4 holds its hooks weakly
+     * @hidden
      */
     public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
         return host.onUndeploy(context, release);
     }
 
-    /** See {@link LiveReload#runOnReload}. */
+    /**
+     * See {@link LiveReload#runOnReload}.
+     *
+     * @hidden
+     */
     public Runnable runOnReload(Runnable action) {
         return liveReload.runOnReload(action);
     }
 
-    /** See {@link Host#detach}. */
+    /**
+     * See {@link Host#detach}.
+     *
+     * @hidden
+     */
     public Context detach(Context context) {
         return host.detach(context);
     }
 
-    /** Runs the task on the dispatcher after the delay, unless the node has left. It outlives the calling verticle. */
+    /**
+     * Runs the task on the dispatcher after the delay, unless the node has left. It outlives the calling verticle.
+     *
+     * @hidden
+     */
     public void dispatchAfter(long delayMs, Runnable task) {
         sessions.dispatchAfter(delayMs, task);
     }
 
-    /** Returns whether the current thread completes stages, in which case it must not block on one. */
+    /**
+     * Returns whether the current thread completes stages, in which case it must not block on one.
+     *
+     * @hidden
+     */
     public boolean isDispatcher() {
         return dispatcher.isHere();
     }
 
-    /** Enables HA handling if this node is publishing its HA info, because it must then be warned before a failover. */
+    /**
+     * Enables HA handling if this node is publishing its HA info, because it must then be warned before a failover.
+     *
+     * @hidden
+     */
     public void haInfoPut(String map, Object key, Object json) {
         if (map.equals(HaRegistry.MAP) && id.equals(key)) {
             ha.enable();

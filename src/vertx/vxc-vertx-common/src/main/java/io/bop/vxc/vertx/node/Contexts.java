@@ -12,6 +12,8 @@ import java.util.function.Function;
 /**
  * Moves results from the dispatcher or the I/O thread to the Vert.x context of the caller. Further processing happens
  * there, so that a value that is slow to decode does not delay other results.
+ *
+ * @hidden
  */
 public final class Contexts {
     private static final OrderedThread ORPHANS = new OrderedThread("orphans", failure -> {

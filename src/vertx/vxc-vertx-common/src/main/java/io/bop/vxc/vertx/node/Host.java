@@ -5,7 +5,11 @@ import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The operations of a node's Vert.x instance that differ between Vert.x 4 and 5. Called on the node's threads. */
+/**
+ * The operations of a node's Vert.x instance that differ between Vert.x 4 and 5. Called on the node's threads.
+ *
+ * @hidden
+ */
 public interface Host {
     /** Passes all current registrations of an address to the event bus. */
     void registrationsUpdated(RegistrationUpdateEvent event);

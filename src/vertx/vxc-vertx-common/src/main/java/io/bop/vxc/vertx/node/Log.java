@@ -1,6 +1,10 @@
 package io.bop.vxc.vertx.node;
 
-/** An adapter for the Vert.x logger, whose package differs between Vert.x 4 and 5. Thread-safe. */
+/**
+ * An adapter for the Vert.x logger, whose package differs between Vert.x 4 and 5. Thread-safe.
+ *
+ * @hidden
+ */
 public interface Log {
     void info(String message);
 

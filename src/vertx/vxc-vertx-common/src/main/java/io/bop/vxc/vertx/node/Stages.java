@@ -12,7 +12,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Utilities for completion stages. */
+/**
+ * Utilities for completion stages.
+ *
+ * @hidden
+ */
 public final class Stages {
     private static volatile Log log; // the same for all nodes; null before the first
 

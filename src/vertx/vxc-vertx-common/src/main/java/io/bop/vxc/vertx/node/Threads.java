@@ -10,7 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Threads, named as Vert.x names its own, for tools that tell threads by their names. */
+/**
+ * Threads, named as Vert.x names its own, for tools that tell threads by their names.
+ *
+ * @hidden
+ */
 public final class Threads {
     private static final AtomicInteger COUNT = new AtomicInteger();
     private static final ScheduledThreadPoolExecutor TIMER =

@@ -3,7 +3,11 @@ package io.bop.vxc.vertx.node;
 import io.vertx.core.Vertx;
 import java.util.logging.Logger;
 
-/** Detects a manager artifact that was built for another major version of Vert.x. */
+/**
+ * Detects a manager artifact that was built for another major version of Vert.x.
+ *
+ * @hidden
+ */
 public final class VertxGeneration {
     private VertxGeneration() {
     }
