@@ -12,13 +12,15 @@ import org.junit.jupiter.api.Test;
 class VxcErrorTest {
     @Test
     void codesNamesAndTextsAreTheProtocols() {
-        List<String> expected = Project.lines("docs/reference/protocol.md").stream()
-                .filter(line -> line.matches("\\| -\\d+ \\| E\\w+ \\| .* \\|"))
+        List<String> expected = Project.lines("docs/reference/events.md").stream()
+                .filter(line -> line.matches("\\| -\\d+ \\| `E\\w+` .*"))
+                .map(line -> line.split(" ?\\| "))
+                .map(cells -> cells[1] + " " + cells[2])
                 .collect(Collectors.toList());
         List<String> actual = new ArrayList<>();
         for (VxcError error : VxcError.values()) {
             if (error != VxcError.EUNDEFINED) {
-                actual.add("| " + error.code + " | " + error + " | " + error.text + " |");
+                actual.add(error.code + " `" + error + "` " + error.text);
             }
         }
         assertEquals(expected, actual);
