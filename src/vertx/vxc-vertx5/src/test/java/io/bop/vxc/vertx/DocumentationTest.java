@@ -9,6 +9,7 @@ class DocumentationTest {
     void theShownCodeIsCompiledAndRun() {
         Documentation.verify("docs/developers/vertx.md");
         Documentation.verify("docs/developers/migration.md");
+        Documentation.verify("docs/developers/web-sessions.md");
         Documentation.verify("docs/reference/vertx.md");
     }
 

@@ -11,6 +11,7 @@ import io.bop.vxc.vertx.suites.BopDiscoveryImplTest;
 import io.bop.vxc.vertx.suites.BopFaultToleranceTest;
 import io.bop.vxc.vertx.suites.BopHATest;
 import io.bop.vxc.vertx.suites.BopNodeInfoTest;
+import io.bop.vxc.vertx.suites.BopSessionStoreTest;
 import io.bop.vxc.vertx.testing.SuiteCounts;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,7 +19,7 @@ import java.util.Map;
 /** Of Vert.x 5. */
 class SuiteCountsTest extends SuiteCounts {
     SuiteCountsTest() {
-        super(299, BopClusteredEventBusWithSSLTest.class, BopClusteredAsynchronousLockTest.class, suites());
+        super(321, BopClusteredEventBusWithSSLTest.class, BopClusteredAsynchronousLockTest.class, suites());
     }
 
     private static Map<Class<?>, Integer> suites() {
@@ -33,6 +34,7 @@ class SuiteCountsTest extends SuiteCounts {
         suites.put(BopHATest.class, 10);
         suites.put(BopComplexHATest.class, 1);
         suites.put(BopClusteredSessionHandlerTest.class, 26);
+        suites.put(BopSessionStoreTest.class, 22);
         suites.put(BopDiscoveryImplTest.class, 14);
         return suites;
     }

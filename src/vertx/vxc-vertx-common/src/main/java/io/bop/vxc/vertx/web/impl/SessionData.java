@@ -53,8 +53,11 @@ final class SessionData extends AbstractSession {
 
     /** Returns whether they differ at most by being decoded and encoded again, which can reorder maps and sets. */
     static boolean same(byte[] left, byte[] right) {
-        return Arrays.equals(left, right) || Arrays.equals(encode(decode(left)), encode(decode(right)))
-                || Arrays.equals(encode(decode(left)), right);
+        if (Arrays.equals(left, right)) {
+            return true;
+        }
+        byte[] recoded = encode(decode(left));
+        return Arrays.equals(recoded, right) || Arrays.equals(recoded, encode(decode(right)));
     }
 
     /** Combines two successors of the base. Returns {@code null} if both have changed the same key. */

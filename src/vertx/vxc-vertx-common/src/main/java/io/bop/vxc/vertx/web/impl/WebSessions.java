@@ -159,7 +159,7 @@ public final class WebSessions {
             return insert(session, entry);
         }
         Removal removal = removals.get(base.id);
-        return removal != null && removal.get() == base.id // the same instance
+        return removal != null && removal.get() == session.oldId() // the same instance
                 ? move(session, decode(removal.bytes, new HashMap<>()), entry)
                 : read(base.id).compose(old -> move(session, old, entry));
     }
