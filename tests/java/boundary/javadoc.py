@@ -42,7 +42,8 @@ def problems(jars):
         with zipfile.ZipFile(jar) as archive:
             pages = {n: archive.read(n).decode() for n in archive.namelist() if n.endswith(".html")}
         shown |= pages.keys()
-        named = re.findall(r"io[./]bop[a-z\d./]*[./][A-Z]\w*", " ".join([*pages, *pages.values()]))
+        # A class literal is the value of an annotation, such as JUnit's ExtendWith.
+        named = re.findall(r"io[./]bop[a-z\d./]*[./][A-Z]\w*\b(?![.]class)", " ".join([*pages, *pages.values()]))
         types = {name.replace(".", "/") + ".html" for name in named}
         yield from (f"{jar}: {name} is internal" for name in sorted(types - supported))
         yield from (f"{jar}: {problem}" for problem in dangling_links(pages))
