@@ -79,6 +79,10 @@
 /* Pings per session timeout. After an outage of half the timeout, more than a quarter remains for
  * reconnecting before the session is in doubt. */
 #define VXC_CLIENT_PINGS_PER_LEASE 8u
+/* ms between confirmation rounds that only the pings of idle sessions need. It is far below every
+ * deadline for a pong. A session with a short timeout waits at most the given fraction of it. */
+#define VXC_PING_ROUND_SPACING_MS     20u
+#define VXC_PING_ROUNDS_PER_LEASE_MIN 256u
 /* ms that a step of a connection attempt may take however short the lease is: several WAN round
  * trips */
 #define VXC_CLIENT_ATTEMPT_MS_MIN 1000u

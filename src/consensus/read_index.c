@@ -1,14 +1,18 @@
 #include "consensus/read_index.h"
 
 #include "base/check.h"
+#include "base/order.h"
 
 void vxc_read_index_init(struct vxc_read_index *reads)
 {
     *reads = (struct vxc_read_index){.next = 1};
 }
 
-uint64_t vxc_read_index_want(struct vxc_read_index *reads)
+uint64_t vxc_read_index_want(struct vxc_read_index *reads, uint32_t spacing_ms)
 {
+    const uint64_t due_ms = reads->asked_ms + spacing_ms;
+
+    reads->due_ms = reads->wanted ? vxc_min_u64(reads->due_ms, due_ms) : due_ms;
     reads->wanted = true;
     return reads->next;
 }
@@ -28,7 +32,7 @@ uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uin
 {
     bool overdue = reads->count > 0 && now_ms - reads->asked_ms >= retry_ms;
 
-    if (reads->wanted && reads->count < VXC_READ_ROUNDS_MAX) {
+    if (reads->wanted && now_ms >= reads->due_ms && reads->count < VXC_READ_ROUNDS_MAX) {
         reads->rounds[reads->count].round = reads->next;
         reads->rounds[reads->count].begun_ms = now_ms;
         reads->count++;
@@ -39,6 +43,15 @@ uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uin
     }
     reads->asked_ms = now_ms;
     return reads->next - 1;
+}
+
+uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now_ms,
+                                uint64_t retry_ms)
+{
+    if (reads->wanted && now_ms < reads->due_ms) {
+        return vxc_min_u64(reads->due_ms - now_ms, retry_ms);
+    }
+    return vxc_read_index_is_busy(reads) ? retry_ms : UINT64_MAX;
 }
 
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)

@@ -22,8 +22,9 @@
 enum { VXC_READ_ROUNDS_MAX = 16 }; /* under way; more would only wait for the same answers */
 
 struct vxc_read_index {
-    uint64_t next; /* of the reads that wait for a round to begin; begins at 1, never back */
-    bool wanted;   /* there are such reads */
+    uint64_t next;   /* of the reads that wait for a round to begin; begins at 1, never back */
+    bool wanted;     /* there are such reads */
+    uint64_t due_ms; /* if so, when their round begins */
     struct {
         uint64_t round, begun_ms;
     } rounds[VXC_READ_ROUNDS_MAX]; /* begun and not told, oldest first */
@@ -37,12 +38,17 @@ struct vxc_read_index {
 
 void vxc_read_index_init(struct vxc_read_index *reads);
 
-/* A read waits: its round. */
-uint64_t vxc_read_index_want(struct vxc_read_index *reads);
+/* Returns the round of a new read. It is due `spacing_ms` after the previous round, or sooner for
+ * another read. */
+uint64_t vxc_read_index_want(struct vxc_read_index *reads, uint32_t spacing_ms);
 
 /* Begins a round, if reads want one or if answers are overdue (asked more than retry_ms ago): the
  * number to ask the voters with; 0 = nothing is to be asked. */
 uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms);
+
+/* ms until vxc_read_index_begin() must be called again; UINT64_MAX if no read waits. */
+uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now_ms,
+                                uint64_t retry_ms);
 
 /* A round for probes other than those of reads: an answer to it was sent after this call. */
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);

@@ -163,9 +163,10 @@ void vxc_replica_on_store(struct vxc_replica *replica);
 /* Tells when a linearizable read may be answered from the applied state. 0 and *round 0: now,
  * because this node is alone in the committed and in the newest configuration, and no expiry is
  * overdue after a pause. 0 and *round > 0: when on_reads says so of this round or a later one; all
- * reads of one turn share a round.
+ * reads of one turn share a round. With `spacing_ms`, the round may be delayed until that long
+ * after the previous one, so that more reads share it.
  * VXC_ENOTPRIMARY; VXC_EBUSY: a new primary is not ready yet. */
-int vxc_replica_read(struct vxc_replica *replica, uint64_t *round);
+int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round);
 /* A round that a quorum has confirmed, but that on_reads has not reported because expiries are
  * overdue; 0 = none. It suffices for renewing a lease. */
 uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);

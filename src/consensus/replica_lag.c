@@ -68,7 +68,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
     peer->round_trip_ms = request->round_trip_ms;
     /* A request that waits is not replaced, or a slow round would never confirm any. */
     if ((peer->lag_round != 0 && peer->lag_result.term == replica->term) ||
-        vxc_replica_read(replica, &peer->lag_round) != 0) {
+        vxc_replica_read(replica, 0, &peer->lag_round) != 0) {
         return;
     }
     peer->lag_result = (struct vxc_peer_lag_result){

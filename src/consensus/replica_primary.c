@@ -186,7 +186,7 @@ void vxc_replica_submit_tick(struct vxc_replica *replica)
 
 /* ---- reads ---- */
 
-int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
+int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round)
 {
     *round = 0;
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
@@ -197,7 +197,7 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
     }
     if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_alone(replica->engine)) ||
         vxc_replica_has_overdue(replica)) {
-        *round = vxc_read_index_want(&replica->reads);
+        *round = vxc_read_index_want(&replica->reads, spacing_ms);
     }
     return 0;
 }
@@ -239,8 +239,10 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     if (!replica->ready || !vxc_read_index_is_busy(&replica->reads)) {
         return UINT64_MAX;
     }
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+
     vxc_engine_configuration(replica->engine, &newest);
-    round = vxc_read_index_begin(&replica->reads, vxc_replica_now_ms(replica), retry_ms);
+    round = vxc_read_index_begin(&replica->reads, now_ms, retry_ms);
     probe_voters(replica, &newest, round != 0 && round == last_round);
     if (VXC_PLANTED(rounds_wait_for_apply) &&
         replica->applied_index < vxc_engine_commit_index(replica->engine)) {
@@ -256,7 +258,7 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         vxc_replica_confirm_lags(replica, round);
         replica->options.on_reads(replica->options.data, round, 0);
     }
-    return vxc_read_index_is_busy(&replica->reads) ? retry_ms : UINT64_MAX;
+    return vxc_read_index_wait_ms(&replica->reads, now_ms, retry_ms);
 }
 
 /* ---- what is lost with the primaryship ---- */

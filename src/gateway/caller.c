@@ -573,7 +573,7 @@ void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
 
     r->round = 0;
     if (code != VXC_ENOTPRIMARY && vxc_caller_session(r->caller) != 0) {
-        rv = vxc_rounds_ask(r->caller->gateway, &r->round);
+        rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
     }
     r->state = VXC_PENDING_REFUSED;
     r->code = rv != 0 ? rv : code;

@@ -415,7 +415,10 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_identity_begin(caller);
     }
     if (caller->lease != NULL) {
-        caller->lease->heard_ms = vxc_gateway_now_ms(g);
+        const uint64_t now_ms = vxc_gateway_now_ms(g);
+
+        vxc_rounds_on_frame(caller, frame, now_ms - vxc_min_u64(caller->lease->heard_ms, now_ms));
+        caller->lease->heard_ms = now_ms;
     }
     if ((frame->flags & (VXC_FRAME_RESPONSE | VXC_FRAME_EVENT | VXC_FRAME_PONG)) != 0) {
         return; /* an answer nobody asked for: it counts as life and nothing else */

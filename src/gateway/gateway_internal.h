@@ -234,25 +234,26 @@ struct vxc_caller {
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
     bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
-    bool greeted;            /* its first frame has come */
-    bool has_announced;      /* a resume */
-    bool is_dated;           /* its serial is final */
-    bool lacks_cluster_id;   /* its last hello reply had none */
-    bool lacks_shared_locks; /* its last hello reply withheld that feature */
-    bool operates;           /* a guest that says that it is an operator */
-    bool awaits_round;       /* a read waits for its round, or for a paused entry */
-    bool leaving;            /* cut once nothing is owed … */
-    bool waives_grace;       /* its close starts no grace period, as its client has been promised */
-    bool is_admin;           /* by its certificate */
-    bool has_token;          /* the token of its hello decides who it is */
-    bool is_refused;         /* its certificate */
-    bool is_listed;          /* it is open, and has a user or a certificate */
-    bool is_outdated;        /* its identity has changed (revocation.c) */
-    bool follows_members;    /* it is sent the member list when that changes */
-    bool may_be_probe;       /* its anonymous hello was denied, but is not audited yet */
-    bool has_dumped;         /* and the audit log says so */
-    bool has_listed_users;   /* the same */
-    int leave_code;          /* … with this code … */
+    bool greeted;             /* its first frame has come */
+    bool has_announced;       /* a resume */
+    bool is_dated;            /* its serial is final */
+    bool lacks_cluster_id;    /* its last hello reply had none */
+    bool lacks_shared_locks;  /* its last hello reply withheld that feature */
+    bool operates;            /* a guest that says that it is an operator */
+    uint8_t round_spacing_ms; /* not 0 if its last frame was the ping of an idle session */
+    bool awaits_round;        /* a read waits for its round, or for a paused entry */
+    bool leaving;             /* cut once nothing is owed … */
+    bool waives_grace;     /* its close starts no grace period, as its client has been promised */
+    bool is_admin;         /* by its certificate */
+    bool has_token;        /* the token of its hello decides who it is */
+    bool is_refused;       /* its certificate */
+    bool is_listed;        /* it is open, and has a user or a certificate */
+    bool is_outdated;      /* its identity has changed (revocation.c) */
+    bool follows_members;  /* it is sent the member list when that changes */
+    bool may_be_probe;     /* its anonymous hello was denied, but is not audited yet */
+    bool has_dumped;       /* and the audit log says so */
+    bool has_listed_users; /* the same */
+    int leave_code;        /* … with this code … */
     const char *leave_reason; /* … and reason, which is static */
     bool is_detached;         /* it no longer gets the events of its session … */
     uint64_t detached_index;  /* … after this index */
@@ -546,8 +547,12 @@ void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_
 int vxc_read_refusal(const struct vxc_pending *request);
 void vxc_read_answer(struct vxc_pending *request);
 /* Asks for a round. A read that arrived before this call may be answered once *round is confirmed.
- * VXC_EBUSY, VXC_ENOTPRIMARY. */
-int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
+ * See vxc_replica_read() for `spacing_ms`. VXC_EBUSY, VXC_ENOTPRIMARY. */
+int vxc_rounds_ask(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
+/* Decides whether the round of a session's frame may be delayed. `idle_ms` is the time since that
+ * session's previous frame. */
+void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame,
+                         uint64_t idle_ms);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
 /* True while earlier writes must be stored first, or the primary role is about to move away. */

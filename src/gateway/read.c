@@ -1,5 +1,6 @@
 /* Requests that only look: what they need before they may be answered, and the answer. */
 #include "base/check.h"
+#include "base/order.h"
 #include "base/planted.h"
 #include "fsm/expiry.h"
 #include "gateway/gateway_internal.h"
@@ -270,7 +271,9 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         return false;
     }
     flags = flags_of(caller, frame);
-    rv = needs_round(caller, m->kind, flags) ? vxc_rounds_ask(g, &round) : 0;
+    rv = needs_round(caller, m->kind, flags)
+             ? vxc_rounds_ask(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0, &round)
+             : 0;
     if (caller->head == NULL && rv != 0) {
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
@@ -302,19 +305,37 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
 
 /* ---- rounds ---- */
 
-int vxc_rounds_ask(struct vxc_gateway *g, uint64_t *round)
+int vxc_rounds_ask(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
 {
     int rv;
 
     if (!vxc_gateway_has_replica(g)) {
         return VXC_EBUSY;
     }
-    rv = vxc_replica_read(g->options.replica, round);
+    rv = vxc_replica_read(g->options.replica, spacing_ms, round);
     if (rv == 0 && *round != 0) {
         *round += g->rounds.base;
         g->rounds.asked = *round;
     }
     return rv;
+}
+
+void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame, uint64_t idle_ms)
+{
+    const uint64_t timeout_ms = caller->lease->timeout_ms;
+    uint64_t round;
+
+    /* Responses keep their order, so a delayed pong would delay this request. */
+    if (caller->round_spacing_ms != 0 && caller->head != NULL) {
+        (void)vxc_rounds_ask(caller->gateway, 0, &round); /* or the ping is refused too */
+    }
+    caller->round_spacing_ms = 0;
+    /* A client that pings again as soon as it has the pong is measuring the round trip. */
+    if (frame->kind == VXC_KIND_PING && caller->head == NULL &&
+        idle_ms >= 2 * (uint64_t)VXC_PING_ROUND_SPACING_MS) {
+        caller->round_spacing_ms = (uint8_t)vxc_min_u64(VXC_PING_ROUND_SPACING_MS,
+                                                        timeout_ms / VXC_PING_ROUNDS_PER_LEASE_MIN);
+    }
 }
 
 /* Resumes the waiting connections in order. Those that must wait again keep that order, except that

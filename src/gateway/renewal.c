@@ -250,7 +250,7 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
     }
     g->renewals.due_ms = now_ms + wait_ms;
     if (needs_round) {
-        const int rv = vxc_rounds_ask(g, &g->renewals.round);
+        const int rv = vxc_rounds_ask(g, 0, &g->renewals.round);
 
         if (rv != 0 || g->renewals.round == 0 || VXC_PLANTED(renewal_without_quorum)) {
             finish_round(g, rv == 0);

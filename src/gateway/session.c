@@ -338,7 +338,7 @@ static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_r
         return;
     }
     r->state = VXC_PENDING_BEGUN;
-    rv = vxc_rounds_ask(r->caller->gateway, &r->round);
+    rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }

@@ -155,19 +155,49 @@ static void a_read_waits_for_the_terms_of_a_majority(void **state)
     (void)state;
     cluster_create_of(&c, 3);
     id = primary(&c);
-    assert_int_equal(vxc_replica_read(c.worlds[another(&c, id)].replica, &round), VXC_ENOTPRIMARY);
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[another(&c, id)].replica, 0, &round),
+                     VXC_ENOTPRIMARY);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &round), 0);
     assert_true(round > 0);
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &later), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &later), 0);
     assert_int_equal(round, later); /* those of one turn share a round */
     assert_true(c.worlds[id].reads_round < round);
     turns(&c, 3);
     assert_int_equal(c.worlds[id].reads_round, round);
     assert_int_equal(c.worlds[id].reads_code, 0);
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &later), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &later), 0);
     assert_true(later > round);
     turns(&c, 3);
     assert_int_equal(c.worlds[id].reads_round, later);
+    cluster_destroy(&c);
+}
+
+static void spaced_reads_share_a_round_until_another_read_needs_it(void **state)
+{
+    enum { SPACING_MS = 40, TURN_MS = 5 };
+    struct cluster c;
+    uint64_t first, round, shared;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    struct world *w = &c.worlds[primary(&c)];
+
+    assert_int_equal(vxc_replica_read(w->replica, 0, &first), 0);
+    turns(&c, 1);
+    assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &round), 0);
+    turns(&c, SPACING_MS / TURN_MS - 1);
+    assert_int_equal(w->reads_round, first); /* it began too early for the second read */
+    assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &shared), 0);
+    assert_int_equal(shared, round);
+    assert_in_range(vxc_replica_turn(w->replica), 0, TURN_MS);
+    turns(&c, 3);
+    assert_int_equal(w->reads_round, round);
+
+    assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &round), 0);
+    assert_int_equal(vxc_replica_read(w->replica, 0, &shared), 0);
+    assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &shared), 0);
+    turns(&c, 3);
+    assert_int_equal(w->reads_round, round);
     cluster_destroy(&c);
 }
 
@@ -182,7 +212,7 @@ static void a_primary_that_was_cut_off_answers_no_read(void **state)
     for (uint64_t other = 1; other <= 3; other++) {
         c.cut[old][other] = c.cut[other][old] = other != old;
     }
-    assert_int_equal(vxc_replica_read(c.worlds[old].replica, &round), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[old].replica, 0, &round), 0);
     turns(&c, 300);
     assert_true(c.worlds[old].reads_round >= round);
     assert_int_equal(c.worlds[old].reads_code, VXC_ENOTPRIMARY);
@@ -200,7 +230,7 @@ static void lost_questions_are_asked_again(void **state)
     for (uint64_t other = 1; other <= 3; other++) {
         c.cut[id][other] = other != id;
     }
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &round), 0);
     turns(&c, 2);
     memset(c.cut, 0, sizeof c.cut);
     assert_true(c.worlds[id].reads_round < round);
@@ -225,7 +255,7 @@ static void a_slow_voter_gets_a_bounded_number_of_probes(void **state)
     c.cut[slow][id] = true;
     c.carried[VXC_PEER_PROBE] = 0;
     for (int i = 0; i < ROUNDS; i++) {
-        assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+        assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &round), 0);
         cluster_turn(&c);
     }
     turns(&c, 3);
@@ -235,10 +265,10 @@ static void a_slow_voter_gets_a_bounded_number_of_probes(void **state)
     /* It is asked again once the quorum needs it. */
     c.cut[slow][id] = false;
     isolate(&c, 1 + 2 + 3 - id - slow, true);
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &round), 0);
     turns(&c, 40);
     assert_int_equal(c.worlds[id].reads_round, round);
-    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, 0, &round), 0);
     turns(&c, 3);
     assert_int_equal(c.worlds[id].reads_round, round);
     assert_int_equal(c.worlds[id].reads_code, 0);
@@ -457,6 +487,7 @@ int main(void)
         cmocka_unit_test(a_primary_that_only_seemed_to_end_stays),
         cmocka_unit_test(a_range_travels_in_pieces),
         cmocka_unit_test(a_read_waits_for_the_terms_of_a_majority),
+        cmocka_unit_test(spaced_reads_share_a_round_until_another_read_needs_it),
         cmocka_unit_test(a_primary_that_was_cut_off_answers_no_read),
         cmocka_unit_test(lost_questions_are_asked_again),
         cmocka_unit_test(a_slow_voter_gets_a_bounded_number_of_probes),

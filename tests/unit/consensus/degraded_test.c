@@ -143,7 +143,7 @@ static void a_read_does_not_wait_for_the_disk_of_the_primary(void **state)
     (void)state;
     delay_log(first);
     write_for(20);
-    assert_int_equal(vxc_replica_read(replica(first), &round), 0);
+    assert_int_equal(vxc_replica_read(replica(first), 0, &round), 0);
     turns(&c, 3);
     assert_int_equal(c.worlds[first].reads_round, round);
     assert_int_equal(c.worlds[first].reads_code, 0);
@@ -156,7 +156,7 @@ static void a_read_does_not_wait_behind_entries(void **state)
 
     (void)state;
     c.cut[first][second] = c.cut[first][third] = true;
-    assert_int_equal(vxc_replica_read(replica(first), &round), 0);
+    assert_int_equal(vxc_replica_read(replica(first), 0, &round), 0);
     turns(&c, 2);
     assert_false(vxc_replica_next_urgent(replica(first), second, &message));
     turns(&c, SECOND / 10);

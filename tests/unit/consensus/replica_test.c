@@ -24,7 +24,7 @@ static struct vxc_slice text(const char *string)
 static int read_now(struct world *world)
 {
     uint64_t round = 1;
-    int rv = vxc_replica_read(world->replica, &round);
+    int rv = vxc_replica_read(world->replica, 0, &round);
 
     assert_int_equal(round, 0); /* nobody is to be asked */
     return rv;

@@ -555,7 +555,7 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
         put_many(&r);
         world = &r.c.worlds[primary(&r.c)];
         world->suspended_ns += (uint64_t)TTL_MS * 1000000;
-        assert_int_equal(vxc_replica_read(world->replica, &round), 0);
+        assert_int_equal(vxc_replica_read(world->replica, 0, &round), 0);
         for (int i = 0; world->reads_round < round; i++) {
             assert_in_range(i, 0, TURNS_MAX);
             cluster_turn(&r.c);

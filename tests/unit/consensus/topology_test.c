@@ -182,7 +182,7 @@ static void a_response_from_before_the_request_does_not_count(void **state)
 
     (void)state;
     create("aaa", "");
-    assert_int_equal(vxc_replica_read(leader(), &round), 0);
+    assert_int_equal(vxc_replica_read(leader(), 0, &round), 0);
     world_turn(&c.worlds[1], 5);
     carry(&c, 1, 2);
     c.cut[1][2] = true; /* its response to that probe is still to arrive */

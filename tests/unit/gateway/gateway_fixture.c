@@ -13,7 +13,7 @@
 
 int __wrap_vxc_replica_propose(struct vxc_replica *r, const struct vxc_command *command,
                                struct vxc_proposal *proposal);
-int __wrap_vxc_replica_read(struct vxc_replica *r, uint64_t *round);
+int __wrap_vxc_replica_read(struct vxc_replica *r, uint32_t spacing_ms, uint64_t *round);
 bool __wrap_vxc_replica_is_primary(const struct vxc_replica *r);
 bool __wrap_vxc_replica_is_ready(const struct vxc_replica *r);
 void __wrap_vxc_replica_status(struct vxc_replica *r, struct vxc_replica_status *status);
@@ -62,12 +62,13 @@ int __wrap_vxc_replica_propose(struct vxc_replica *r, const struct vxc_command *
     return enqueue(r, command, proposal);
 }
 
-int __wrap_vxc_replica_read(struct vxc_replica *r, uint64_t *round)
+int __wrap_vxc_replica_read(struct vxc_replica *r, uint32_t spacing_ms, uint64_t *round)
 {
     if (r->read_code != 0 || !r->primary) {
         return r->read_code != 0 ? r->read_code : VXC_ENOTPRIMARY;
     }
     *round = r->round;
+    r->spacing_ms = spacing_ms;
     return 0;
 }
 

@@ -22,7 +22,8 @@ struct vxc_replica {
     bool growth_waits;
     uint64_t queue_limit; /* bytes for each priority; 0 = none */
     uint64_t term, primary_id, successor;
-    uint64_t round; /* 0 = alone: reads need none */
+    uint64_t round;      /* 0 = alone: reads need none */
+    uint32_t spacing_ms; /* of the last request for a round */
     uint64_t withheld_round;
     uint64_t lag_ms;
     int read_code, propose_code;

@@ -127,6 +127,43 @@ static void a_pong_needs_a_quorum_only_in_a_session(void **state)
     client_close(&other);
 }
 
+/* Returns the spacing that the gateway allows for the round of a ping. */
+static uint32_t ping_after(struct client *c, uint64_t idle_ms)
+{
+    struct world *w = c->world;
+    struct vxc_message m;
+
+    w->now_ms += idle_ms;
+    w->replica.round++;
+    const uint32_t id = send_empty(c, VXC_KIND_PING);
+    client_expect_nothing(c);
+    world_confirm(w, w->replica.round);
+    client_expect(c, id, VXC_KIND_PONG, &m);
+    return w->replica.spacing_ms;
+}
+
+static void only_the_ping_of_an_idle_session_is_delayed(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    (void)open_session(w, &c, 0);
+    assert_int_equal(ping_after(&c, 100), VXC_PING_ROUND_SPACING_MS);
+    assert_int_equal(ping_after(&c, VXC_PING_ROUND_SPACING_MS), 0);
+
+    w->now_ms += 100;
+    w->replica.round++;
+    (void)send_empty(&c, VXC_KIND_PING);
+    client_expect_nothing(&c);
+    assert_int_equal(w->replica.spacing_ms, VXC_PING_ROUND_SPACING_MS);
+    (void)send_increment(&c, 1);
+    client_expect_nothing(&c);
+    assert_int_equal(w->replica.spacing_ms, 0);
+    world_confirm(w, w->replica.round);
+    world_commit(w);
+    client_close(&c);
+}
+
 static void a_deposed_primary_only_redirects(void **state)
 {
     struct world *w = *state;
@@ -464,6 +501,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_delayed_write_costs_no_session_and_delays_no_other_delete,
                                         world_setup, world_teardown),
         TEST(a_pong_needs_a_quorum_only_in_a_session),
+        TEST(only_the_ping_of_an_idle_session_is_delayed),
         TEST(a_deposed_primary_only_redirects),
         TEST(nothing_is_answered_while_the_expiry_is_in_flight),
         TEST(an_expiry_without_disk_space_is_proposed_again),
