@@ -14,7 +14,7 @@ from pathlib import Path
 import pictures
 from figures import count, digits, table
 from published import Data
-from sections import availability, capacity, cluster, large_state, scale, sites, traffic, vertx
+from sections import availability, capacity, cluster, large_state, scale, sites, traffic, vertx, web_sessions
 
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
@@ -24,7 +24,7 @@ RESTARTED = {"ours, drainMs": "vertx-cluster, `drainMs` 500", **TRAFFIC, traffic
 PAGE = "reference/performance.md"
 SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "traffic", "growth", "scale",
            "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable",
-           "availability", "large_state"]
+           "availability", "large_state", "web_sessions"]
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -108,6 +108,7 @@ TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "
           "traffic": lambda data: traffic.steady_table(data["traffic"], TRAFFIC),
           "restarts": lambda data: traffic.restart_table(data["traffic"], RESTARTED),
           "traffic_costs": lambda data: traffic.cost_table(data["traffic"]),
+          "web_sessions": lambda data: web_sessions.table(data["web_sessions"]),
           "site_lag": lambda data: sites.lag_table(data["sites"]),
           "site_durations": lambda data: sites.duration_table(data["sites"])}
 

@@ -103,6 +103,8 @@ def _raw_results() -> dict[str, dict]:
         "traffic": {"steady": dict.fromkeys(page.TRAFFIC, defaultdict(lambda: [run | {"failed": 0}])),
                     "restarts": dict.fromkeys(page.RESTARTED, [restart]),
                     "costs": dict.fromkeys(sections.traffic.COSTS, [defaultdict(lambda: 2.0)])},
+        "web_sessions": dict.fromkeys(sections.web_sessions.HEADS, [
+            dict.fromkeys(sections.web_sessions.ROWS | sections.web_sessions.DIAGNOSTICS, 1.0)]),
         "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "cpu_s": 1.0, "event_bytes": 1, "failures": {}}]),
                    "sizes": sections.growth.FULL},
         "portable": {"jar_mb": 1.0, "cpu_ratios": dict.fromkeys(sections.portable.OPERATIONS, [1.0]),

@@ -24,7 +24,7 @@ def check(ctx: Any, names: list[str]) -> None:
     for name in ("sites", "idle", "availability", "large_state"):
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
-    if {"vertx", "traffic", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
+    if {"vertx", "traffic", "web_sessions", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
     if "static" in names:
         static.directory(ctx)

@@ -256,6 +256,15 @@ class OursDraining(Ours):
         return [*super().jvm_options(number), "-Dvxc.drainMs=500"]
 
 
+class OursSessionStore(Ours):
+    """Three vxcd, and our web session store instead of Vert.x Web's."""
+
+    NAME = "ours, BopSessionStore"
+
+    def jvm_options(self, number: int) -> list[str]:
+        return [*super().jvm_options(number), "-Dbench.sessionStore=io.bop.vxc.vertx.web.BopSessionStore"]
+
+
 def _parsed(module, jar_prefix, path):
     """An XML file of a jar of the manager."""
     jar = next(jar for jar in class_path("%s/managers/%s" % (BENCH, module))

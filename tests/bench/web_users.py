@@ -1,19 +1,23 @@
 """Users of the web application in vxc-bench's Service, behind a load balancer without session affinity.
 
 Each user has one session and sends one request at a time, to each ready node in turn. A response has the number of the
-session's requests so far, so the user sees whether the session or one of its updates was lost.
+session's changes so far, so the user sees whether the session or one of its updates was lost.
 """
 import re
+import select
 import socket
 import threading
 import time
 from collections import Counter
+from contextlib import ExitStack
 from typing import NamedTuple
 
-from vertx_clusters import HOST
+from programs import BenchError
+from vertx_clusters import ANSWER_SECONDS, HOST
 
 TIMEOUT_SECONDS = 10  # longer than the 5 s for which vertx-web waits for a missing session
 REASON_LENGTH_MAX = 80
+LENGTH, COOKIE = re.compile(rb"content-length: (\d+)"), re.compile(rb"set-cookie: ([^;\r]+)")
 
 
 class Request(NamedTuple):
@@ -56,24 +60,46 @@ def _receive(connection: socket.socket) -> bytes:
     raise ConnectionResetError
 
 
-def _exchange(connection: socket.socket, cookie: bytes) -> tuple[bytes, bytes]:
+def _response(connection: socket.socket) -> tuple[bytes, bytes]:
     """Returns the head and the body of the response. http.client would cost more CPU time than the servers do."""
-    connection.sendall(b"GET / HTTP/1.1\r\nHost: bench\r\n%s\r\n" % (cookie and b"Cookie: %s\r\n" % cookie))
     data = _receive(connection)
     while b"\r\n\r\n" not in data:
         data += _receive(connection)
     head, body = data.split(b"\r\n\r\n", 1)
-    length = re.search(rb"content-length: (\d+)", head)
+    length = LENGTH.search(head)
     while length and len(body) < int(length[1]):
         body += _receive(connection)
     return head, body
 
 
+class _Session:
+    def __init__(self) -> None:
+        self.count: int | None = 0  # None after a request with an unknown outcome
+        self._cookie, self._changes = b"", False
+
+    def send(self, connection: socket.socket, changes: bool) -> None:
+        self._changes = changes
+        connection.sendall(b"GET %s HTTP/1.1\r\nHost: bench\r\n%s\r\n"
+                           % (b"/" if changes else b"/read", self._cookie and b"Cookie: %s\r\n" % self._cookie))
+
+    def receive(self, connection: socket.socket) -> str | None:
+        """Returns why the request failed."""
+        head, body = _response(connection)
+        count, cookie, self.count = self.count, self._cookie, None
+        if found := COOKIE.search(head):
+            self._cookie = found[1]
+        if (status := head.split()[1].decode()) != "200":  # without numbers, so that equal reasons count together
+            return "status %s, %s" % (status, re.sub(r"\d+", "N", body.decode())[:REASON_LENGTH_MAX])
+        self.count = int(body)
+        if cookie and cookie != self._cookie:
+            return "session lost"
+        return None if count is None or self.count == count + self._changes else "update lost"
+
+
 class _User:
     def __init__(self, balancer: Balancer, turn: int) -> None:
         self.requests: list[Request] = []
-        self._balancer, self._turn, self._cookie = balancer, turn, b""
-        self._count: int | None = 0  # None after a request with an unknown outcome
+        self._balancer, self._turn, self._session = balancer, turn, _Session()
         self._connections: dict[int, socket.socket] = {}
 
     def run(self, pause_seconds: float, stopping: threading.Event) -> None:
@@ -83,7 +109,7 @@ class _User:
             try:
                 failure = self._request(port)
             except OSError as error:
-                failure, self._count = type(error).__name__, None
+                failure, self._session.count = type(error).__name__, None
                 if connection := self._connections.pop(port, None):
                     connection.close()
             finally:
@@ -98,16 +124,8 @@ class _User:
         """Returns why it failed."""
         if port not in self._connections:
             self._connections[port] = socket.create_connection((HOST, port), TIMEOUT_SECONDS)
-        head, body = _exchange(self._connections[port], self._cookie)
-        count, cookie, self._count = self._count, self._cookie, None
-        if found := re.search(rb"set-cookie: ([^;\r]+)", head):
-            self._cookie = found[1]
-        if (status := head.split()[1].decode()) != "200":  # without numbers, so that equal reasons count together
-            return "status %s, %s" % (status, re.sub(r"\d+", "N", body.decode())[:REASON_LENGTH_MAX])
-        self._count = int(body)
-        if cookie and cookie != self._cookie:
-            return "session lost"
-        return None if count is None or self._count == count + 1 else "update lost"
+        self._session.send(self._connections[port], True)
+        return self._session.receive(self._connections[port])
 
 
 class Users:
@@ -126,3 +144,36 @@ class Users:
         for thread in self._threads:
             thread.join()
         return [request for user in self._users for request in user.requests]
+
+
+def saturate(ports: list[int], users: int, requests_per_change: int, seconds: float) -> list[Request]:
+    """Runs users without pauses, on the calling thread. At this rate, a thread for each would be the bottleneck."""
+    sessions, sent = [_Session() for _ in range(users)], [0] * users
+    in_flight: dict[int, tuple[int, socket.socket, int]] = {}
+    requests = []
+
+    def send(user: int) -> None:
+        connection = connections[user][(user + sent[user]) % len(ports)]
+        in_flight[connection.fileno()] = user, connection, time.monotonic_ns()
+        sessions[user].send(connection, sent[user] % requests_per_change == 0)
+        sent[user] += 1
+    with ExitStack() as stack, select.epoll() as poller:
+        connections = [[stack.enter_context(socket.create_connection((HOST, port))) for port in ports]
+                       for _ in range(users)]
+        end_ns = time.monotonic_ns() + seconds * 1e9
+        for user in range(users):
+            for connection in connections[user]:
+                poller.register(connection, select.EPOLLIN)
+            send(user)
+        while in_flight:
+            if not (ready := poller.poll(ANSWER_SECONDS)):
+                raise BenchError("no web response within %d s" % ANSWER_SECONDS)
+            for descriptor, _ in ready:
+                if descriptor not in in_flight:
+                    raise BenchError("a web server has closed an idle connection")
+                user, connection, sent_ns = in_flight.pop(descriptor)
+                failure, now_ns = sessions[user].receive(connection), time.monotonic_ns()
+                requests.append(Request(sent_ns, now_ns - sent_ns, failure))
+                if now_ns < end_ns:
+                    send(user)
+    return requests

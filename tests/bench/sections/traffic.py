@@ -97,7 +97,7 @@ def _warm_up(ctx: Any, manager: Manager, loads: list[str], seconds_max: int) -> 
     return jit.warm_up(run, ctx.seconds(seconds_max))
 
 
-def _start(ctx: Any, kind: type[Manager]) -> Manager:
+def start_service(ctx: Any, kind: type[Manager]) -> Manager:
     manager = kind(ctx, EVENT_LOOPS)
     for node in manager.nodes:
         node.serve()
@@ -153,7 +153,7 @@ def measure(ctx: Any) -> dict[str, Any]:
     kinds = [Ours] + [kind for name, kind in PEERS.items() if name in ctx.peers]
     ctx.step("building and starting the Vert.x nodes")
     vertx_clusters.build(kinds)
-    managers = [_start(ctx, kind) for kind in kinds]
+    managers = [start_service(ctx, kind) for kind in kinds]
     ours, runs = managers[0], min(ctx.runs, RESTART_RUNS_MAX)
     assert isinstance(ours, Ours)
     raw: dict[str, Any] = {"steady": _steady(ctx, managers), "restarts": {}}
@@ -163,7 +163,7 @@ def measure(ctx: Any) -> dict[str, Any]:
     raw["costs"] = _costs(ours, runs)
     for manager in managers:
         raw["restarts"][manager.NAME] = _restart_and_stop(ctx, manager, runs)
-    raw["restarts"][OursDraining.NAME] = _restart_and_stop(ctx, _start(ctx, OursDraining), runs)
+    raw["restarts"][OursDraining.NAME] = _restart_and_stop(ctx, start_service(ctx, OursDraining), runs)
     return raw
 
 

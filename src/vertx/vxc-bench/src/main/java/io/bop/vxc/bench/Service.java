@@ -12,6 +12,7 @@ import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.handler.SessionHandler;
 import io.vertx.ext.web.sstore.ClusteredSessionStore;
+import io.vertx.ext.web.sstore.SessionStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +33,7 @@ final class Service extends AbstractVerticle {
     }
 
     @Override
-    public void start(Promise<Void> started) {
+    public void start(Promise<Void> started) throws ReflectiveOperationException {
         List<Future<?>> parts = new ArrayList<>();
         for (Delivery delivery : Delivery.values()) {
             parts.add(consume(delivery.address));
@@ -94,8 +95,15 @@ final class Service extends AbstractVerticle {
 
     // ---- web sessions ----
 
-    private Future<HttpServer> listen() {
-        SessionHandler sessions = SessionHandler.create(ClusteredSessionStore.create(vertx));
+    /** The class is named by a property, because this module depends on no cluster manager. */
+    private SessionStore store() throws ReflectiveOperationException {
+        String type = System.getProperty("bench.sessionStore");
+        return type == null ? ClusteredSessionStore.create(vertx)
+                : ((SessionStore) Class.forName(type).getConstructor().newInstance()).init(vertx, new JsonObject());
+    }
+
+    private Future<HttpServer> listen() throws ReflectiveOperationException {
+        SessionHandler sessions = SessionHandler.create(store());
         Router router = Router.router(vertx);
         router.route().handler(sessions).handler(request -> count(request, sessions))
                 .failureHandler(request -> request.response().setStatusCode(500).end("" + request.failure()));
@@ -104,12 +112,13 @@ final class Service extends AbstractVerticle {
 
     /**
      * By default, the handler stores the session while the response is sent. It is stored first here, because the
-     * user's next request goes to another node and must see it.
+     * user's next request goes to another node and must see it. That includes /read, which changes nothing: a late
+     * write of the stock store could undo the next change.
      */
     private void count(RoutingContext request, SessionHandler sessions) {
         Session session = request.session();
         Integer before = session.get("count");
-        int count = before == null ? 1 : before + 1;
+        int count = (before == null ? 0 : before) + (request.request().path().equals("/read") ? 0 : 1);
         session.put("count", count).put("profile", profile);
         sessions.flush(request).onFailure(request::fail).onSuccess(stored -> request.end(Integer.toString(count)));
     }
