@@ -143,16 +143,17 @@ void vxc_engine_decode_configuration(struct vxc_slice bytes, struct raft_configu
 
 static bool sole_voter_of(const struct raft_configuration *configuration, uint64_t id)
 {
-    unsigned voters = 0;
     bool self = false;
 
     for (unsigned i = 0; i < configuration->n; i++) {
         if (configuration->servers[i].role == RAFT_VOTER) {
-            voters++;
-            self = self || configuration->servers[i].id == id;
+            if (configuration->servers[i].id != id) {
+                return false;
+            }
+            self = true;
         }
     }
-    return self && voters == 1;
+    return self;
 }
 
 bool vxc_engine_would_elect_itself(const struct vxc_engine *engine)

@@ -77,24 +77,34 @@ static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
                                   : vxc_fsm_query_awaits_count(g->options.fsm, op));
 }
 
-/* Does a part of its work in advance. True if the rest fits one turn. */
+/* The legacy protocol returns a multimap without paging. */
+static bool is_unpaged(uint16_t kind, uint16_t op)
+{
+    return kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
+}
+
+static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
+{
+    const uint16_t op = vxc_message_op(kind);
+
+    return vxc_gateway_has_replica(g) && (is_unpaged(kind, op) || is_unbounded(g, op));
+}
+
+/* Does a part of a long read's work in advance. True if the rest fits one turn. */
 static bool prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(kind);
-    const bool is_unpaged =
-        kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
     VXC_UNINITIALIZED struct vxc_command query;
     VXC_UNINITIALIZED struct vxc_message m;
 
-    if (!vxc_gateway_has_replica(g) || !(is_unpaged || is_unbounded(g, op)) ||
-        vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
+    if (vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
         return true;
     }
     const struct cost before = cost_so_far(g);
     bool is_ready = false; /* the replica counts the expired entries for the other operations */
 
-    if (is_unpaged) {
+    if (is_unpaged(kind, op)) {
         is_ready = vxc_fsm_prefetch(g->options.fsm, &query, &caller->cold.read);
     } else if (op == VXC_OP_MAP_SCAN) {
         is_ready = !vxc_fsm_scan_must_wait(g->options.fsm, &query);
@@ -147,7 +157,8 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
         vxc_cold_yield(caller);
         return false;
     }
-    if (g->rounds.work < g->options.read_work && prepare(caller, kind, payload)) {
+    if (g->rounds.work < g->options.read_work &&
+        (!may_be_long(g, kind) || prepare(caller, kind, payload))) {
         return true;
     }
     g->rounds.yielded = true;
@@ -158,8 +169,8 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
 {
     struct vxc_gateway *g = caller->gateway;
     VXC_UNINITIALIZED struct vxc_pending asked; /* what the reply to a read needs of it is set */
-    struct vxc_command query;
-    struct vxc_result result;
+    VXC_UNINITIALIZED struct vxc_command query;
+    VXC_UNINITIALIZED struct vxc_result result;
     const char *text = NULL;
     int rv;
 
@@ -177,7 +188,7 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
         vxc_legacy_read(caller, request_id, m);
         return;
     }
-    if (vxc_reply_local(caller, request_id, m)) {
+    if (!vxc_op_is_on_data(vxc_message_op(m->kind)) && vxc_reply_local(caller, request_id, m)) {
         return;
     }
     rv = vxc_route(m, &g->scratch, &query, &text);

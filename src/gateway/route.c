@@ -274,13 +274,11 @@ const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
     return vxc_op_info(op)->format > format ? vxc_op_format_error(op) : NULL;
 }
 
-int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vxc_command *c,
-              const char **text)
+/* Not inlined, so that a get does not pay for its stack frame. */
+__attribute__((noinline)) static int complete(const struct vxc_message *m,
+                                              struct vxc_buffer *scratch, struct vxc_command *c,
+                                              const char **text)
 {
-    fill(m, c);
-    if (scratch != NULL) {
-        vxc_buffer_clear(scratch);
-    }
     if (c->a < 0 && vxc_op_stores_entry(c->op)) {
         return invalid(text, "the TTL is too long; use 0 for no expiry");
     }
@@ -330,4 +328,14 @@ int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vx
     default:
         return c->op != 0 ? 0 : VXC_EKIND;
     }
+}
+
+int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vxc_command *c,
+              const char **text)
+{
+    fill(m, c);
+    if (scratch != NULL) {
+        vxc_buffer_clear(scratch);
+    }
+    return vxc_op_does(c->op, VXC_EFFECT_GET) ? 0 : complete(m, scratch, c, text);
 }

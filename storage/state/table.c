@@ -271,13 +271,23 @@ static void prefetch_oldest(struct vxc_table *table)
                            table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED]);
 }
 
+/* The shards do not fit the first-level cache, so a key's bucket is fetched one call later. */
+static void prefetch_newest(struct vxc_table *table)
+{
+    if (table->expects_more) {
+        vxc_index_prefetch_bucket(&table->index,
+                                  table->expected[(table->expected_end - 1) % VXC_TABLE_EXPECTED]);
+    }
+}
+
 void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, packed);
 
-    vxc_index_prefetch_bucket(&table->index, hash);
+    __builtin_prefetch(&table->index.shards[hash % VXC_INDEX_SHARDS]);
+    prefetch_newest(table);
     if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
         prefetch_oldest(table);
     }
@@ -296,6 +306,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     if (!table->expects_more && table->expected_begin != table->expected_end) {
         prefetch_oldest(table); /* the last keys of a batch have no later calls to do it */
     }
+    prefetch_newest(table);
     table->expects_more = false;
     row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL) {

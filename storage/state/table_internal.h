@@ -218,7 +218,7 @@ struct vxc_table {
     struct vxc_store *store; /* borrowed */
     uint64_t clean_bytes_max;
     struct vxc_index index;
-    /* Hashes whose bucket has been requested but not yet their row. The counters wrap around. */
+    /* Hashes of expected keys whose row has not been requested yet. The counters wrap around. */
     uint64_t expected[VXC_TABLE_EXPECTED];
     unsigned expected_begin, expected_end;
     bool expects_more;       /* the last call was vxc_table_expect, not a get */
