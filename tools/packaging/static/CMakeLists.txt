@@ -39,6 +39,6 @@ foreach(program vxcd vxc)
 endforeach()
 
 # That jar holds two architectures, and must stay small. No client request passes through this code.
-foreach(target vxcd vxc_node vxc_image)
+foreach(target vxcd vxc_admin vxc_page vxc_node vxc_image)
     target_compile_options(${target} PRIVATE -Os)
 endforeach()
