@@ -79,6 +79,7 @@ endif()
 set(product_options "")
 set(lto_program_options "")
 set(lto_library_options "")
+set(optimize_by_use OFF)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
     # Inlining makes these warnings report false positives.
     set(product_options -Wno-format-truncation -Wno-maybe-uninitialized)
@@ -88,8 +89,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
     endif()
     # A message passes through many small functions of all layers. Inlining them makes the programs a quarter faster,
     # and the build three times as long.
+    set(lto_options -flto=auto --param=max-inline-insns-auto=80 --param=inline-unit-growth=100)
     if(VXC_LTO)
-        list(APPEND product_options -flto=auto --param=max-inline-insns-auto=80 --param=inline-unit-growth=100)
+        list(APPEND product_options ${lto_options})
         # Only the plain -flto cancels -fno-lto, without which gcc does not load the linker plugin.
         set(lto_program_options -flto ${product_options})
         set(lto_library_options -flto=auto -flinker-output=nolto-rel)
@@ -98,6 +100,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
             list(APPEND product_options -ffat-lto-objects)
             add_link_options(-fno-lto)
         endif()
+    elseif(NOT VXC_STATIC)
+        set(optimize_by_use ON) # see tools/optimization.cmake
     endif()
 endif()
 if(VXC_SANITIZE)
