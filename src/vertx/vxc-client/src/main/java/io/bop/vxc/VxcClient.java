@@ -246,7 +246,7 @@ public final class VxcClient implements AutoCloseable {
      * Requests an earlier warning of session expiry, for applications that need time to stop work that another client
      * would take over. From now on, {@link ClientListener#sessionDoubtful} is called {@code aheadMs} before the session
      * could expire, but not before half of the timeout has passed. It is also called if the connection was closed and
-     * cannot be restored. Each call replaces the previous one, and zeros restore the default.
+     * cannot be restored.
      *
      * @param graceMs the minimum time that the server waits for this client after its connection closes, if it does not
      *     wait for the whole session timeout ({@link VxcOptions#closeGraceMs(long)}). Allow enough time to find a new

@@ -22,11 +22,6 @@ final class Lease {
         graceMs = ms;
     }
 
-    /** A shorter grace period counts once it is requested, because the acknowledgment may be lost. */
-    void limitGraceMs(long ms) {
-        graceMs = Math.min(graceMs, ms);
-    }
-
     void reset() {
         graceMs = 0;
         renewedMs = NEVER;

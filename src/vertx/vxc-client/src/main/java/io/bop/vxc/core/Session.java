@@ -36,7 +36,6 @@ final class Session {
     private byte[] name = new byte[0];
     private long leaseMs;
     private long graceMs; // how long it outlives a closed connection; 0 = for its lease
-    private long configuredGraceMs; // before the minimum is applied
     private long graceMsMin; // also for later sessions
     private long requestedGraceMs; // in the latest request
     private long requestedWithdrawMs;
@@ -89,7 +88,6 @@ final class Session {
     /** Returns the request that opens or resumes the session. On its own connection, it updates the grace period. */
     Message request() {
         requestedGraceMs = graceMs;
-        lease.limitGraceMs(graceMs);
         requestedWithdrawMs = withdrawMs;
         return id == 0
                 ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs, withdrawMs, locksOutlastGrace)
@@ -315,11 +313,10 @@ final class Session {
     void doubtAhead(long aheadMs, long minimumGraceMs) {
         lease.setAheadMs(aheadMs);
         graceMsMin = minimumGraceMs;
-        setGraceMs(configuredGraceMs);
+        setGraceMs(graceMs);
     }
 
     private void setGraceMs(long ms) {
-        configuredGraceMs = ms;
         graceMs = ms == 0 ? 0 : Math.max(ms, graceMsMin);
     }
 

@@ -144,21 +144,6 @@ class LeaseTest {
         assertTrue(peer.asked.isEmpty(), "the server knows how long to wait");
     }
 
-    @Test
-    void aShorterGracePeriodCountsBeforeItIsAcknowledged() {
-        peer.core.doubtAhead(1000, 4000);
-        begin(500);
-        lock();
-        peer.core.doubtAhead(0, 0);
-        peer.send();
-        assertEquals(500, peer.take(Kind.SESSION_RESUME).message.number("close_grace_ms"));
-        peer.disconnect();
-        silence(449);
-        assertTrue(peer.core.holds(TOKEN, peer.nowMs));
-        silence(1);
-        assertFalse(peer.core.holds(TOKEN, peer.nowMs));
-    }
-
     @ParameterizedTest
     @CsvSource({"true, 0, false, false", "true, 0, true, false", "true, 3000, false, true", "true, 3000, true, false",
         "false, 0, false, false", "false, 0, true, true", "false, 3000, false, true"})

@@ -169,7 +169,7 @@ public abstract class ClusterManagerBase {
 
     /**
      * Adds a listener, before or after joining. It first receives the current state, and is not notified when Vert.x
-     * closes. Like a node with HA, a node that has a listener is suspended before other nodes can see it leave, and
+     * closes. Like a node with HA, a node that has had a listener is suspended before other nodes can see it leave, and
      * has a close grace period of at least 3 s. The listener outlives the calling verticle, until it is
      * {@linkplain #removeConnectionListener removed}.
      */
@@ -182,10 +182,7 @@ public abstract class ClusterManagerBase {
         }
     }
 
-    /**
-     * Removes a listener, if it was added. Only a notification that is already running can still follow. Without
-     * listeners and HA, the node returns to its configured close grace period.
-     */
+    /** Removes a listener, if it was added. Only a notification that is already running can still follow. */
     public synchronized void removeConnectionListener(ConnectionListener listener) {
         connectionListeners.removeIf(each -> each == listener);
         if (node != null) {

@@ -242,15 +242,12 @@ public final class ClusterNode {
     void addConnectionListener(ConnectionListener listener) {
         connection.add(listener);
         if (isActive()) {
-            session.updateWarning();
+            session.suspendAhead();
         }
     }
 
     void removeConnectionListener(ConnectionListener listener) {
         connection.remove(listener);
-        if (isActive()) {
-            session.updateWarning();
-        }
     }
 
     /** @hidden */

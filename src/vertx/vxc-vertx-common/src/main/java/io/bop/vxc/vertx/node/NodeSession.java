@@ -48,8 +48,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     private volatile String obstacle;
     private volatile Throwable refusal;
     private volatile boolean disconnected;
-    private boolean suspendsAhead; // even without a connection listener; guarded by this
-    private boolean losesLocksAhead; // guarded by this
+    private long graceMsMin; // guarded by this
     private byte[] clusterId; // of that session
     private long epoch;
 
@@ -99,20 +98,13 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
 
     /** From now on, the node is suspended well before any other node can see it leave. May be repeated. */
     synchronized void suspendAhead() {
-        suspendsAhead = true;
-        updateWarning();
+        graceMsMin = GRACE_MS;
+        loseLocksAhead();
     }
 
     /** From now on, a leader has time to stop before its lock can pass to another node. May be repeated. */
     synchronized void loseLocksAhead() {
-        losesLocksAhead = true;
-        updateWarning();
-    }
-
-    /** Requests the advance warning and the grace period that HA, elections and the current listeners need. */
-    synchronized void updateWarning() {
-        boolean suspends = suspendsAhead || node.connection.hasListeners();
-        client.doubtAhead(suspends || losesLocksAhead ? AHEAD_MS : 0, suspends ? GRACE_MS : 0);
+        client.doubtAhead(AHEAD_MS, graceMsMin);
     }
 
     // ---- joining ----
@@ -149,7 +141,9 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
             return false;
         }
         log.info("node " + node.id() + " has joined the cluster at " + endpoints);
-        updateWarning();
+        if (node.connection.hasListeners()) {
+            suspendAhead();
+        }
         return true;
     }
 

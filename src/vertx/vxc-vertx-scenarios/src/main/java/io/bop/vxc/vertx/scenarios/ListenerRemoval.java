@@ -93,23 +93,13 @@ public abstract class ListenerRemoval extends Scenario {
     }
 
     @Test
-    void removingTheLastListenerRestoresFailureDetection() {
+    void aNodeThatHasHadAListenerIsStillSuspendedBeforeItLeaves() {
         Proxy network = closing(server.proxy());
-        JsonObject config = direct().put("endpoints", network.endpoint()).put("closeGraceMs", 1);
-        Node withListener = join(config);
-        Node withHa = closing(of(Node.joining(config, new VertxOptions().setHAEnabled(true))));
-        Node plain = join(config);
-        Node observer = join(direct());
-        RecordingListener remaining = new RecordingListener(withListener.manager);
-        for (Node node : asList(withListener, withHa, plain)) {
-            new RecordingListener(node.manager).remove();
-            node.put("barrier", "k", "v"); // the server has the new grace period
-        }
+        Node node = join(direct().put("endpoints", network.endpoint()).put("closeGraceMs", 1));
+        new RecordingListener(node.manager).remove();
+        node.put("barrier", "k", "v"); // the server has the new grace period
         network.cutLoudly();
-        Wait.until("all three expire", () -> observer.news.size() == 3);
-        remaining.await("SUSPENDED");
-        Wait.until("the node with HA is suspended", () -> !withHa.isConnected());
-        assertEquals(ConnectionState.CONNECTED, plain.manager.connectionState());
+        Wait.until("the node is suspended", () -> node.manager.connectionState() == ConnectionState.SUSPENDED);
         network.heal();
     }
 }
