@@ -19,6 +19,7 @@ import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.impl.ContextInternal;
+import io.vertx.core.impl.VertxBuilder;
 import io.vertx.core.impl.VertxInternal;
 import io.vertx.core.impl.future.PromiseInternal;
 import io.vertx.core.impl.logging.Logger;
@@ -55,6 +56,7 @@ import javax.net.ssl.SSLContext;
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
     private final SingletonScope singletons = new SingletonScope();
+    private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
     private Vertx vertx; // that joins next
     private NodeSelector selector; // its
 
@@ -117,6 +119,19 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     }
 
     // ---- the life of a node ----
+
+    /**
+     * Vert.x calls this on the instance that it discovers, even if the application has chosen another one.
+     *
+     * @hidden
+     */
+    @Override
+    public void init(VertxBuilder builder) {
+        ClusterManager.super.init(builder);
+        if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
+            ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
+        }
+    }
 
     @Override
     public void init(Vertx vertx, NodeSelector selector) {
@@ -271,6 +286,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                 default:
                     return owner.createEventLoopContext(old.nettyEventLoop(), null, old.classLoader());
             }
+        }
+
+        @Override
+        public int quorumSize() {
+            return quorumSize;
         }
 
         @Override

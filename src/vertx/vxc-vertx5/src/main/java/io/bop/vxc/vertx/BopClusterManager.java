@@ -20,6 +20,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.PromiseInternal;
+import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.internal.logging.Logger;
@@ -55,6 +56,7 @@ import javax.net.ssl.SSLContext;
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
     private final SingletonScope singletons = new SingletonScope();
+    private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
 
@@ -117,6 +119,19 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     }
 
     // ---- the life of a node ----
+
+    /**
+     * Vert.x calls this on the instance that it discovers, even if the application has chosen another one.
+     *
+     * @hidden
+     */
+    @Override
+    public void init(VertxBootstrap builder) {
+        ClusterManager.super.init(builder);
+        if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
+            ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
+        }
+    }
 
     @Override
     public void init(Vertx vertx) {
@@ -261,6 +276,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
             return ((VertxInternal) vertx).contextBuilder().withThreadingModel(context.threadingModel())
                     .withCloseFuture(((VertxInternal) vertx).closeFuture())
                     .withClassLoader(((ContextInternal) context).classLoader()).build();
+        }
+
+        @Override
+        public int quorumSize() {
+            return quorumSize;
         }
 
         @Override

@@ -108,7 +108,7 @@ public final class ClusterNode {
         outage = new Outage(sessions);
         directory = new NodeDirectory(this::client, sessions, members, outage);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
-        ha = new HighAvailability(this, log, members, sessions, this::client);
+        ha = new HighAvailability(this, log, members, sessions, this::client, host.quorumSize());
         locks = new Locks(this);
         elections = new Elections(this);
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);

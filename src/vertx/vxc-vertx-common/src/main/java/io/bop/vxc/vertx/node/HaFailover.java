@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
@@ -19,6 +20,7 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>hides nodes that have returned, and verticles that another node owns;
  *   <li>passes the identities of the verticles to their copies on this node;
+ *   <li>withholds the loss of the quorum until this node has stopped its verticles;
  *   <li>repeats the notification if no node has completed the failover.
  * </ul>
  *
@@ -34,11 +36,13 @@ final class HaFailover implements NodeListener {
     private final Membership members;
     private final HaVerticles verticles;
     private final HaRegistry registry;
+    private final HaQuorum quorum;
     private final Map<String, Offer> offers = new ConcurrentHashMap<>(); // of the failover in progress, by dead node
     private final Set<String> uncounted = ConcurrentHashMap.newKeySet(); // members in which Vert.x found no entry
     private volatile NodeListener delegate;
     private volatile Thread failingOver;
     private volatile Thread counting;
+    private volatile CompletableFuture<Void> mayCount = CompletableFuture.completedFuture(null);
     private long checks; // only the latest scheduled check runs; guarded by this
 
     /** A dead node's entry as stored, and the verticles in it that still need a node. */
@@ -52,12 +56,14 @@ final class HaFailover implements NodeListener {
         }
     }
 
-    HaFailover(String self, Sessions sessions, Membership members, HaVerticles verticles, HaRegistry registry) {
+    HaFailover(String self, Sessions sessions, Membership members, HaVerticles verticles, HaRegistry registry,
+            HaQuorum quorum) {
         this.self = self;
         this.sessions = sessions;
         this.members = members;
         this.verticles = verticles;
         this.registry = registry;
+        this.quorum = quorum;
     }
 
     /** Registers this object in place of Vert.x's HA listener. Returns false for any other listener. */
@@ -72,7 +78,7 @@ final class HaFailover implements NodeListener {
 
     @Override
     public void nodeAdded(String id) {
-        delegate.nodeAdded(id);
+        notifyVertx(() -> delegate.nodeAdded(id));
     }
 
     @Override
@@ -80,12 +86,37 @@ final class HaFailover implements NodeListener {
         uncounted.remove(id);
         failingOver = Thread.currentThread();
         try {
-            delegate.nodeLeft(id);
+            notifyVertx(() -> delegate.nodeLeft(id));
         } finally {
             failingOver = null;
             offers.clear();
             verticles.endFailover();
             checkLater(CHECK_MS_MIN);
+        }
+    }
+
+    /**
+     * Vert.x counts its quorum at each notification, so one that would lose it is replaced by a count after the
+     * verticles have stopped. Without a quorum, there is no failover to miss.
+     */
+    private void notifyVertx(Runnable notification) {
+        if (quorum.isLost(verticles.entry(), members.nodes(), registry::entries)) {
+            CompletableFuture<Void> stopped = verticles.pause();
+            if (!stopped.isDone()) {
+                CompletableFuture<Void> gate = mayCount.isDone() ? new CompletableFuture<>() : mayCount;
+                mayCount = gate;
+                Stages.then(stopped, () -> {
+                    gate.complete(null);
+                    members.repeat(this::resume);
+                });
+                return;
+            }
+        }
+        mayCount.complete(null);
+        try {
+            notification.run();
+        } finally {
+            verticles.resume();
         }
     }
 
@@ -97,7 +128,7 @@ final class HaFailover implements NodeListener {
         counting = Thread.currentThread();
         try {
             if (verticles.isEnabled()) {
-                delegate.nodeAdded(self);
+                notifyVertx(() -> delegate.nodeAdded(self));
             }
         } finally {
             counting = null;
@@ -113,6 +144,7 @@ final class HaFailover implements NodeListener {
     // ---- the map as Vert.x sees it ----
 
     String get(Object id) {
+        mayCount.join(); // Vert.x also counts on a timer, while it waits for the entry of a new node
         HaEntry own = counting == Thread.currentThread() && self.equals(id) ? verticles.entry() : null;
         if (own != null) {
             return own.encode();

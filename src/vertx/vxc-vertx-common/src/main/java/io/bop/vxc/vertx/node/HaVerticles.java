@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  * The HA deployments that this node owns, each with an identity that outlives restarts and failovers ({@link HaEntry}).
  *
  * <p>Vert.x stops HA verticles a second after it loses its quorum, and restarts them when it regains it, even if
- * another node runs them by then. So this class stops them as soon as the node is cut off, and restarts those that no
- * other node has taken over.
+ * another node runs them by then. So this class stops them as soon as the node is cut off or the quorum is about to
+ * be lost, and restarts those that no other node has taken over.
  *
  * <p>Vert.x reports deployments only by writing its entry of the HA map, and a restarted deployment has a new
  * deployment id. It is recognized by its name and options; equal deployments are interchangeable.
@@ -59,6 +59,7 @@ final class HaVerticles {
 
     private final String self;
     private final Vertx vertx;
+    private final HaQuorum quorum;
     private final Log log;
     private final Runnable changed;
     private final BiConsumer<Long, Runnable> timer;
@@ -67,14 +68,18 @@ final class HaVerticles {
     private final List<Verticle> offered = new ArrayList<>(); // to Vert.x, by the failover in progress
     private HaEntry reported; // by Vert.x; null without HA, and once Vert.x closes
     private boolean cutOff;
+    private boolean paused; // the quorum is lost, and Vert.x has not counted it yet
+    private boolean awaitsQuorum;
 
     /**
      * @param changed called when {@link #entry} has changed on this class's own initiative
      * @param timer runs a task after so many milliseconds
      */
-    HaVerticles(String self, Vertx vertx, Log log, Runnable changed, BiConsumer<Long, Runnable> timer) {
+    HaVerticles(String self, Vertx vertx, HaQuorum quorum, Log log, Runnable changed,
+            BiConsumer<Long, Runnable> timer) {
         this.self = self;
         this.vertx = vertx;
+        this.quorum = quorum;
         this.log = log;
         this.changed = changed;
         this.timer = timer;
@@ -244,6 +249,28 @@ final class HaVerticles {
         synchronized (this) {
             cutOff = true;
         }
+        return stopAll();
+    }
+
+    /** Like {@link #cutOff}, for a lost quorum and until {@link #resume}. */
+    CompletableFuture<Void> pause() {
+        synchronized (this) {
+            paused = true;
+        }
+        return stopAll();
+    }
+
+    void resume() {
+        synchronized (this) {
+            if (!paused) {
+                return;
+            }
+            paused = false;
+        }
+        startStopped();
+    }
+
+    private CompletableFuture<Void> stopAll() {
         stopUnwanted();
         synchronized (this) {
             return CompletableFuture.allOf(select(each -> each.state == State.STOPPING).stream()
@@ -254,7 +281,7 @@ final class HaVerticles {
     private void stopUnwanted() {
         List<Deployment> unwanted;
         synchronized (this) {
-            unwanted = select(each -> each.state == State.RUNNING && (cutOff || each.superseded));
+            unwanted = select(each -> each.state == State.RUNNING && (cutOff || paused || each.superseded));
             for (Deployment each : unwanted) {
                 each.state = State.STOPPING;
                 each.stopped = new CompletableFuture<>();
@@ -280,7 +307,8 @@ final class HaVerticles {
                 vanished(deployment);
             } else {
                 log.info("HA verticle " + verticle.name + " was stopped because this node may have lost its cluster"
-                        + " membership" + (failure == null ? "" : "; its stop method failed: " + failure));
+                        + " membership or its quorum"
+                        + (failure == null ? "" : "; its stop method failed: " + failure));
                 stopped(deployment);
             }
             return null;
@@ -317,11 +345,26 @@ final class HaVerticles {
         cutOff = false;
     }
 
-    /** Restarts the stopped verticles unless the node is cut off. Vert.x defers that until it has a quorum. */
+    /** Restarts the stopped verticles once Vert.x has a quorum, unless the node is cut off. */
     void startStopped() {
+        synchronized (this) {
+            if (awaitsQuorum || find(this::isDue) == null) {
+                return;
+            }
+            awaitsQuorum = true;
+        }
+        quorum.whenAttained(this::startDue);
+    }
+
+    private boolean isDue(Deployment deployment) {
+        return !cutOff && !paused && deployment.state == State.STOPPED && deployment.identified;
+    }
+
+    private void startDue() {
         List<Deployment> due;
         synchronized (this) {
-            due = select(each -> !cutOff && each.state == State.STOPPED && each.identified);
+            awaitsQuorum = false;
+            due = select(this::isDue);
             due.forEach(each -> each.state = State.STARTING);
         }
         due.forEach(this::start);

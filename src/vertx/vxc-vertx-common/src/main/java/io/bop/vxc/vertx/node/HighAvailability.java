@@ -27,14 +27,16 @@ final class HighAvailability {
     private volatile CompletableFuture<Void> returned = new CompletableFuture<>(); // when the node is next back or gone
     private volatile CompletableFuture<Void> mayLoseQuorum = CompletableFuture.completedFuture(null);
 
-    HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
+    HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client,
+            int quorumSize) {
         this.node = node;
         self = node.id();
         this.sessions = sessions;
         this.members = members;
-        verticles = new HaVerticles(self, node.vertx(), log, this::publish, sessions::dispatchAfter);
+        HaQuorum quorum = new HaQuorum(node.vertx(), quorumSize, task -> sessions.dispatchAfter(0, task));
+        verticles = new HaVerticles(self, node.vertx(), quorum, log, this::publish, sessions::dispatchAfter);
         registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
-        failover = new HaFailover(self, sessions, members, verticles, registry);
+        failover = new HaFailover(self, sessions, members, verticles, registry, quorum);
     }
 
     private void publish() {

@@ -33,5 +33,10 @@ public interface Host {
         return false;
     }
 
+    /** Returns the number of nodes that HA verticles need, or 0 if it is unknown. */
+    default int quorumSize() {
+        return 0;
+    }
+
     Log log();
 }

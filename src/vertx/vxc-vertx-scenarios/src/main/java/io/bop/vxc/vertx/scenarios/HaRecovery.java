@@ -6,6 +6,7 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.vertx.core.Future;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** After sessions are lost, each HA verticle runs as many times as it was deployed. All of them are equal. */
 public abstract class HaRecovery extends Scenario {
@@ -131,6 +134,45 @@ public abstract class HaRecovery extends Scenario {
         heal(away);
         assertEquals(0, taker.haEntries().get(away.id()));
         assertWorkers(1, taker);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aVerticleThatWaitsForAQuorumDoesNotStartAfterItsFailover(boolean afterRejoin) {
+        join(config(server.endpoint()).put("onlyGivenEndpoints", true)); // an empty cluster forgets its verticles
+        Node other = joinHa(2, 0);
+        Node node = joinHa(2, 1);
+        if (afterRejoin) {
+            isolate(node, other);
+            heal(node);
+        } else {
+            other.close();
+            Wait.until("the verticle stops", Worker.RUNNING::isEmpty);
+        }
+        isolate(node);
+        Future<String> queuedLast = Worker.deploy(node, "marker");
+        Node taker = joinHa(2, 0);
+        joinHa(2, 0);
+        joinHa(2, 0).close(); // a departure makes Vert.x resume unfinished failovers
+        assertWorkers(1, taker);
+        heal(node);
+        of(queuedLast);
+        assertWorkers(2, taker);
+        assertEquals(3, Worker.STARTED.size(), "the original, its copy and the marker");
+    }
+
+    @Test
+    void aVerticleThatIsStillStoppingWhenTheQuorumReturnsRestartsOnce() {
+        Node other = joinHa(2, 0);
+        Node node = joinHa(2, 1);
+        Worker.stopGate = new CompletableFuture<>();
+        other.close();
+        Wait.until("its stop begins", Worker.RUNNING::isEmpty);
+        Node next = joinHa(2, 0);
+        Wait.until("the node sees the quorum", () -> node.heard("added", next));
+        Worker.stopGate.complete(null);
+        assertWorkers(1, next);
+        assertEquals(2, Worker.STARTED.size());
     }
 
     @Test

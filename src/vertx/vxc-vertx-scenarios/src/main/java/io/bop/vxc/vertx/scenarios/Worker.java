@@ -14,12 +14,16 @@ import java.util.stream.Collectors;
 public final class Worker extends AbstractVerticle {
     static final List<Worker> RUNNING = new CopyOnWriteArrayList<>();
     static final List<Worker> STARTING = new CopyOnWriteArrayList<>();
+    static final List<Worker> STARTED = new CopyOnWriteArrayList<>(); // including those that have stopped
+    static volatile CompletableFuture<Void> stopGate = CompletableFuture.completedFuture(null);
     /** A start finishes only when this has completed, and fails if this fails. */
     static volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
     static void reset() {
         RUNNING.clear();
         STARTING.clear();
+        STARTED.clear();
+        stopGate = CompletableFuture.completedFuture(null);
         gate = CompletableFuture.completedFuture(null);
     }
 
@@ -40,6 +44,7 @@ public final class Worker extends AbstractVerticle {
     @Override
     public void start(Promise<Void> started) {
         CompletableFuture<Void> awaited = gate; // a test may replace the gate once this is listed
+        STARTED.add(this);
         STARTING.add(this);
         awaited.whenComplete((opened, failure) -> context.runOnContext(none -> {
             if (failure != null) {
@@ -55,7 +60,8 @@ public final class Worker extends AbstractVerticle {
     }
 
     @Override
-    public void stop() {
+    public void stop(Promise<Void> stopped) {
         RUNNING.remove(this);
+        stopGate.thenRun(stopped::complete);
     }
 }
