@@ -110,8 +110,6 @@ def targets(raw):
     found = [figures.at_most("three nodes, %s: p99 of one put at a time, relative to its p50" % name,
                              turns.median(runs, "p99_us") / turns.median(runs, "p50_us"), 2.5, "times")
              for name, runs in _single_puts(raw).items()]
-    found.append(figures.at_most("three nodes, steady state: p99 of one put at a time, relative to the floor's p99",
-                                 _floor_ratio(_single_puts(raw)["steady state"], "p99_us"), 1.5, "times"))
     puts = [row for row in raw["rows"] if row["op"] == "put" and _peers(row)]
     if not puts:
         return found

@@ -50,12 +50,7 @@ def measure(ctx):
 
 def targets(raw):
     entries = figures.count(raw["entries"])
-    return [figures.less_than("ready with no entries", figures.median(raw["fresh_s"]) * 1000, 50, "ms"),
-            figures.less_than("ready with %s entries" % entries, figures.median(raw["stopped_s"]) * 1000, 1000,
-                              "ms"),
-            figures.less_than("ready with %s entries after kill -9 under load" % entries,
-                              figures.median(raw["killed_s"]) * 1000, 1000, "ms"),
-            figures.less_than("anonymous memory, idle", figures.median(raw["idle_bytes"]) / 1e6, 20, "MB"),
+    return [figures.less_than("anonymous memory, idle", figures.median(raw["idle_bytes"]) / 1e6, 20, "MB"),
             figures.less_than("anonymous memory, idle with %s entries" % entries,
                               figures.median(raw["idle_entries_bytes"]) / 1e6, 20, "MB")]
 

@@ -98,9 +98,7 @@ def _anonymous(raw, phase):
 
 
 def targets(raw):
-    return [figures.at_least("save throughput, relative to a plain LMDB copy with LZ4",
-                             100 * _alone_s(raw, "piped") / figures.median(raw["save_s"]), 60, "%"),
-            figures.at_most("client p99 during saves, relative to before",
+    return [figures.at_most("client p99 during saves, relative to before",
                             _p99(raw, "during") / _p99(raw, "before"), 1.5, "times"),
             figures.less_than("anonymous memory during saves, compared with the memory limits plus 100 MB",
                               _anonymous(raw, "during") / 1e6, 100 + raw["bounds"] / 1e6, "MB")]

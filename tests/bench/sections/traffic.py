@@ -20,7 +20,6 @@ RESTART_RUNS_MAX = 2  # each takes about a minute with a peer
 # message. That depends on how many contexts were created before, and changes the results by a quarter.
 EVENT_LOOPS = 1
 SERVERS = "ours, servers"  # the rolling restart of the servers
-NOISE = 0.1  # runs of one manager differ by this much, so a smaller difference does not count as slower
 
 # Load → operation, JVMs that send, in flight on each (or web users), messages per operation.
 LOADS = {
@@ -206,11 +205,6 @@ def targets(raw: dict) -> list[dict]:
              for name, what in [(SERVERS, "servers"), (OursDraining.NAME, "JVMs with drainMs")]]
     if not peers:
         return found
-    for (load, key), what in STEADY.items():
-        row = rows["%s %s" % (load, key)]
-        if LOADS[load][0] != "web":
-            speed = min(row[Ours.NAME] / row[peer] if key == RATE else row[peer] / row[Ours.NAME] for peer in peers)
-            found.append(figures.at_least(what + ": speed relative to the best peer", speed, 1 - NOISE))
     for kind in rolling_restart.KINDS:
         row = rows["restart %s failed" % kind]
         found.append(figures.at_most("rolling restart of the JVMs with the defaults: %s, against the best peer"

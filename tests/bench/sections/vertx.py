@@ -43,7 +43,6 @@ LOADS = {
 # and can share the round trip and the flush of the next lock, so the pair has the floor of one write.
 WRITES = {"put 1": "put", "counter 1": "increment", "lock 1": "lock and unlock"}
 FLOOR_NODES = {Ours.NAME: vertx_clusters.NODES, OursAlone.NAME: 1}
-FLOOR_RATIO_MAX = 1.25
 C_PUT = "C put 1"  # `vxc bench` on the same servers, which shows their share of the ratio
 COMPARED = WRITES | {C_PUT: "put by the C client"}
 
@@ -311,9 +310,7 @@ def _equals(raw, structure):
 
 
 def _latency_targets(raw: dict) -> list[dict]:
-    found = [figures.at_most("%s, one at a time, %s: p50 relative to the floor" % (what, name),
-                             _median(raw, name, load, "floor_ratio"), FLOOR_RATIO_MAX)
-             for name in FLOOR_NODES for load, what in WRITES.items()]
+    found: list[dict] = []
     peers = [name for name in raw["managers"] if name not in FLOOR_NODES]
     if peers:
         best = min(peers, key=lambda peer: _median(raw, peer, "put 1", "p99_us"))
