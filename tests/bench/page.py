@@ -63,12 +63,6 @@ def _vertx(data: Data) -> str:
                   if place in vertx.PUBLISHED])
 
 
-def _floors(data: Data) -> str:
-    return table(["p50 relative to the floor", *(MANAGERS[name] for name in vertx.FLOOR_NODES)],
-                 [[what, *(digits(data["vertx"][load + " floor_ratio"][name]) for name in vertx.FLOOR_NODES)]
-                  for load, what in vertx.COMPARED.items()])
-
-
 def _scale(data: Data) -> str:
     rows, base = {count(keys): data["scale"][count(keys)] for keys in scale.KEYS}, data["scale"]["1,000,000"]
     return table(["keys", "anonymous memory (MB)", "put throughput", "CPU per put", "get throughput"],
@@ -100,14 +94,12 @@ def _sources(data: Data) -> str:
                  [[", ".join(names), *run] for run, names in runs.items()]).replace("---:", "---")
 
 
-TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "floors": _floors,
+TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx,
           "scale": _scale, "tls": _tls, "impact": _impact, "sources": _sources,
           "availability": lambda data: availability.render(data["availability"]),
           "large_state": lambda data: large_state.render(data["large_state"]),
           "capacity": lambda data: capacity.put_table(data["capacity"]),
-          "traffic": lambda data: traffic.steady_table(data["traffic"], TRAFFIC),
           "restarts": lambda data: traffic.restart_table(data["traffic"], RESTARTED),
-          "traffic_costs": lambda data: traffic.cost_table(data["traffic"]),
           "web_sessions": lambda data: web_sessions.table(data["web_sessions"]),
           "site_lag": lambda data: sites.lag_table(data["sites"]),
           "site_durations": lambda data: sites.duration_table(data["sites"])}

@@ -12,7 +12,7 @@ from programs import BenchError
 from vertx_clusters import NODES, VALUE_SIZE, Hazelcast, Infinispan, Manager, Ours, OursDraining
 from web_users import Balancer, Users
 
-NAME, TITLE = "traffic", "Event bus and web sessions"
+NAME, TITLE = "traffic", "Event bus and rolling restarts"
 PEERS = {"hazelcast": Hazelcast, "infinispan": Infinispan}
 SECONDS = 1
 RESTART_RUNS_MAX = 2  # each takes about a minute with a peer
@@ -210,12 +210,6 @@ def targets(raw: dict) -> list[dict]:
         found.append(figures.at_most("rolling restart of the JVMs with the defaults: %s, against the best peer"
                                      % RESTARTS[kind + " failed"], row[Ours.NAME], min(row[peer] for peer in peers)))
     return found
-
-
-def steady_table(rows: figures.Summary, heads: dict[str, str]) -> str:
-    """`heads` has the column heading of each manager to show."""
-    return figures.table(["measurement", *heads.values()], [
-        [what, *(figures.count(rows["%s %s" % place][name]) for name in heads)] for place, what in STEADY.items()])
 
 
 def restart_table(rows: figures.Summary, heads: dict[str, str]) -> str:
