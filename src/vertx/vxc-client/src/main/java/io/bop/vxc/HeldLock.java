@@ -30,7 +30,8 @@ public final class HeldLock {
 
     /**
      * Returns the fencing token, which increases with every grant of any lock. Pass it to the protected resource, which
-     * should reject tokens lower than the highest it has seen.
+     * should reject tokens lower than the highest it has seen. For the exceptions after a restore, see
+     * docs/operators/backup.md.
      */
     public long token() {
         return token;

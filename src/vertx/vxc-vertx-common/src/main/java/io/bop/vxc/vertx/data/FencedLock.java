@@ -41,7 +41,10 @@ public final class FencedLock implements Lock {
         this.release = release;
     }
 
-    /** Returns the fencing token, which increases with every grant of any lock in the cluster. */
+    /**
+     * Returns the fencing token, which increases with every grant of any lock in the cluster. For the exceptions after
+     * a restore, see docs/operators/backup.md.
+     */
     public long fencingToken() {
         return held.token();
     }
