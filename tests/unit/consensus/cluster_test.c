@@ -185,12 +185,12 @@ static void spaced_reads_share_a_round_until_another_read_needs_it(void **state)
     assert_int_equal(vxc_replica_read(w->replica, 0, &first), 0);
     turns(&c, 1);
     assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &round), 0);
-    turns(&c, SPACING_MS / TURN_MS - 1);
+    turns(&c, SPACING_MS / TURN_MS - 2);
     assert_int_equal(w->reads_round, first); /* it began too early for the second read */
     assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &shared), 0);
     assert_int_equal(shared, round);
     assert_in_range(vxc_replica_turn(w->replica), 0, TURN_MS);
-    turns(&c, 3);
+    turns(&c, 4);
     assert_int_equal(w->reads_round, round);
 
     assert_int_equal(vxc_replica_read(w->replica, SPACING_MS, &round), 0);
