@@ -638,10 +638,11 @@ int vxc_counter_replace(struct vxc_client *client, const char *counter, int64_t 
                         int64_t value, bool *replaced);
 
 /* Acquires a lock, blocking for at most wait_ms (0 = do not wait, -1 = indefinitely). *token
- * receives the fencing token, which is greater than all earlier ones. A lock belongs to a session;
- * if there is none, this opens one with a lease of 20 s. Errors: VXC_ETIMEOUT (another session
- * holds the lock), VXC_ESESSION (the previous session and its locks were lost; after handling that,
- * open a new one with vxc_client_session_open()). */
+ * receives the fencing token, which is greater than all earlier ones (docs/operators/backup.md has
+ * the exceptions after a restore). A lock belongs to a session; if there is none, this opens one
+ * with a lease of 20 s. Errors: VXC_ETIMEOUT (another session holds the lock), VXC_ESESSION (the
+ * previous session and its locks were lost; after handling that, open a new one with
+ * vxc_client_session_open()). */
 int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint64_t *token);
 /* Releases a lock. Returns VXC_ENOTHELD if this client does not hold it. */
 int vxc_unlock(struct vxc_client *client, const char *lock);
