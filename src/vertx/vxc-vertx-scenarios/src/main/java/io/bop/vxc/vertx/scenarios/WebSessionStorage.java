@@ -62,6 +62,11 @@ public abstract class WebSessionStorage extends WebSessionScenario {
     }
 
     @Test
+    void aCookieThatIsTooLongForAKeyIsUnknown() {
+        assertNull(load(new String(new char[70_000])));
+    }
+
+    @Test
     void overlappingPutsOfOneRequestApplyInOrder() {
         Session session = store.createSession(TIMEOUT_MS);
         assertCost(0, 3, () -> of(Future.all(store.put(session.put("n", 1)), store.put(session.put("n", 2)),

@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.web.impl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bop.vxc.Limits;
 import io.bop.vxc.VxcMap;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
@@ -40,8 +41,10 @@ public final class SessionMap {
         return send(VxcMap::size).map(size -> (int) Math.min(size, Integer.MAX_VALUE));
     }
 
+    /** The id comes from a cookie, so one that is too long for a key is merely unknown. */
     Future<byte[]> get(String id) {
-        return send(map -> map.get(key(id)));
+        byte[] key = key(id);
+        return key.length > Limits.KEY_SIZE_MAX ? Future.succeededFuture() : send(map -> map.get(key));
     }
 
     Future<byte[]> remove(String id) {
