@@ -5,6 +5,7 @@ import io.vertx.core.spi.cluster.NodeListener;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,13 +37,12 @@ final class HaFailover implements NodeListener {
     private final Membership members;
     private final HaVerticles verticles;
     private final HaRegistry registry;
-    private final HaQuorum quorum;
+    private final int quorumSize; // 0 if it is unknown
     private final Map<String, Offer> offers = new ConcurrentHashMap<>(); // of the failover in progress, by dead node
     private final Set<String> uncounted = ConcurrentHashMap.newKeySet(); // members in which Vert.x found no entry
+    private final ThreadLocal<Map<String, String>> counted = new ThreadLocal<>(); // entries, during a notification
     private volatile NodeListener delegate;
     private volatile Thread failingOver;
-    private volatile Thread counting;
-    private volatile CompletableFuture<Void> mayCount = CompletableFuture.completedFuture(null);
     private long checks; // only the latest scheduled check runs; guarded by this
 
     /** A dead node's entry as stored, and the verticles in it that still need a node. */
@@ -57,13 +57,13 @@ final class HaFailover implements NodeListener {
     }
 
     HaFailover(String self, Sessions sessions, Membership members, HaVerticles verticles, HaRegistry registry,
-            HaQuorum quorum) {
+            int quorumSize) {
         this.self = self;
         this.sessions = sessions;
         this.members = members;
         this.verticles = verticles;
         this.registry = registry;
-        this.quorum = quorum;
+        this.quorumSize = quorumSize;
     }
 
     /** Registers this object in place of Vert.x's HA listener. Returns false for any other listener. */
@@ -78,7 +78,7 @@ final class HaFailover implements NodeListener {
 
     @Override
     public void nodeAdded(String id) {
-        notifyVertx(() -> delegate.nodeAdded(id));
+        recountQuorum();
     }
 
     @Override
@@ -96,43 +96,60 @@ final class HaFailover implements NodeListener {
     }
 
     /**
-     * Vert.x counts its quorum at each notification, so one that would lose it is replaced by a count after the
-     * verticles have stopped. Without a quorum, there is no failover to miss.
+     * Vert.x counts its quorum at each notification. Without a quorum, it queues the verticles that it stops or is
+     * asked to start, and a queued start cannot be canceled if another node takes the verticle over. A count that would
+     * lose the quorum therefore waits until the verticles have stopped, and they restart only after one that attains
+     * it. Without a quorum, there is no failover to miss.
      */
     private void notifyVertx(Runnable notification) {
-        if (quorum.isLost(verticles.entry(), members.nodes(), registry::entries)) {
+        HaEntry own = verticles.entry();
+        if (own == null) {
+            return;
+        }
+        Map<String, String> entries = memberEntries();
+        entries.put(self, own.encode()); // a failover of this node may have removed it
+        boolean lost = quorumSize > 1 && countGroup(own, entries) < quorumSize;
+        if (lost) {
             CompletableFuture<Void> stopped = verticles.pause();
             if (!stopped.isDone()) {
-                CompletableFuture<Void> gate = mayCount.isDone() ? new CompletableFuture<>() : mayCount;
-                mayCount = gate;
-                Stages.then(stopped, () -> {
-                    gate.complete(null);
-                    members.repeat(this::resume);
-                });
+                Stages.then(stopped, () -> members.repeat(this::resume));
                 return;
             }
+        } else {
+            verticles.allowRunning();
         }
-        mayCount.complete(null);
+        counted.set(entries); // an entry that disappears now must not change the result
         try {
             notification.run();
         } finally {
-            verticles.resume();
+            counted.remove();
+            if (!lost) {
+                verticles.resume();
+            }
         }
     }
 
+    /** Reads the entries of the nodes in the view. A node without one causes another count when it writes it. */
+    private Map<String, String> memberEntries() {
+        Set<String> nodes = new HashSet<>(members.nodes());
+        uncounted.addAll(nodes); // first, so that an entry that is written during the read is not missed
+        Map<String, String> entries = registry.entries();
+        entries.keySet().retainAll(nodes);
+        uncounted.removeAll(entries.keySet());
+        return entries;
+    }
+
+    private long countGroup(HaEntry own, Map<String, String> entries) {
+        return members.nodes().stream().filter(entries::containsKey)
+                .filter(id -> Objects.equals(HaEntry.parse(id, entries.get(id)).group(), own.group())).count();
+    }
+
     /**
-     * Makes Vert.x count its quorum in the current view, so that it defers HA deployments while this node is suspended.
-     * It counts only in its listener, and only for a node with an entry, so this node reports itself.
+     * Makes Vert.x count its quorum in the current view, which is empty while this node is suspended. This node reports
+     * itself: for a node without an entry, Vert.x would count later, on a timer that {@link #notifyVertx} cannot delay.
      */
     void recountQuorum() {
-        counting = Thread.currentThread();
-        try {
-            if (verticles.isEnabled()) {
-                notifyVertx(() -> delegate.nodeAdded(self));
-            }
-        } finally {
-            counting = null;
-        }
+        notifyVertx(() -> delegate.nodeAdded(self));
     }
 
     /** Failovers may have been missed or interrupted during a suspension. */
@@ -144,18 +161,16 @@ final class HaFailover implements NodeListener {
     // ---- the map as Vert.x sees it ----
 
     String get(Object id) {
-        mayCount.join(); // Vert.x also counts on a timer, while it waits for the entry of a new node
-        HaEntry own = counting == Thread.currentThread() && self.equals(id) ? verticles.entry() : null;
-        if (own != null) {
-            return own.encode();
-        }
         if (isDeadInFailover(id)) {
             Map<String, String> entries = registry.entries();
             return entries.containsKey(id) ? offer((String) id, entries) : null;
         }
+        if (counted.get() != null) {
+            return counted.get().get(id);
+        }
         String entry = registry.get(id);
-        if (entry == null && delegate != null && members.isMember(id)) {
-            uncounted.add((String) id);
+        if (entry == null && delegate != null && members.isMember(id) && uncounted.add((String) id)) {
+            return registry.get(id); // Vert.x's first count; the entry may have been written before it was awaited
         }
         return entry;
     }
@@ -215,10 +230,10 @@ final class HaFailover implements NodeListener {
 
     // ---- repeated notifications ----
 
-    /** Vert.x waits only 10 s for the entry of a member before it gives up counting it for the quorum. */
+    /** A member counts for the quorum only once it has an entry. */
     void entryWritten(String id) {
         if (uncounted.remove(id)) {
-            members.repeat(() -> nodeAdded(id));
+            members.repeat(this::recountQuorum);
         }
     }
 

@@ -59,7 +59,6 @@ final class HaVerticles {
 
     private final String self;
     private final Vertx vertx;
-    private final HaQuorum quorum;
     private final Log log;
     private final Runnable changed;
     private final BiConsumer<Long, Runnable> timer;
@@ -68,18 +67,16 @@ final class HaVerticles {
     private final List<Verticle> offered = new ArrayList<>(); // to Vert.x, by the failover in progress
     private HaEntry reported; // by Vert.x; null without HA, and once Vert.x closes
     private boolean cutOff;
-    private boolean paused; // the quorum is lost, and Vert.x has not counted it yet
-    private boolean awaitsQuorum;
+    private boolean paused; // there are too few nodes for the quorum
+    private boolean awaitsQuorum; // from a pause until Vert.x has counted enough nodes
 
     /**
      * @param changed called when {@link #entry} has changed on this class's own initiative
      * @param timer runs a task after so many milliseconds
      */
-    HaVerticles(String self, Vertx vertx, HaQuorum quorum, Log log, Runnable changed,
-            BiConsumer<Long, Runnable> timer) {
+    HaVerticles(String self, Vertx vertx, Log log, Runnable changed, BiConsumer<Long, Runnable> timer) {
         this.self = self;
         this.vertx = vertx;
-        this.quorum = quorum;
         this.log = log;
         this.changed = changed;
         this.timer = timer;
@@ -256,16 +253,23 @@ final class HaVerticles {
     CompletableFuture<Void> pause() {
         synchronized (this) {
             paused = true;
+            awaitsQuorum = true;
         }
         return stopAll();
     }
 
+    /** Vert.x is about to attain its quorum, and then starts the deployments that it has queued. */
+    synchronized void allowRunning() {
+        paused = false;
+    }
+
+    /** Vert.x has a quorum. */
     void resume() {
         synchronized (this) {
-            if (!paused) {
+            if (!awaitsQuorum) {
                 return;
             }
-            paused = false;
+            awaitsQuorum = false;
         }
         startStopped();
     }
@@ -345,26 +349,11 @@ final class HaVerticles {
         cutOff = false;
     }
 
-    /** Restarts the stopped verticles once Vert.x has a quorum, unless the node is cut off. */
+    /** Restarts the stopped verticles, unless the node is cut off or has no quorum. */
     void startStopped() {
-        synchronized (this) {
-            if (awaitsQuorum || find(this::isDue) == null) {
-                return;
-            }
-            awaitsQuorum = true;
-        }
-        quorum.whenAttained(this::startDue);
-    }
-
-    private boolean isDue(Deployment deployment) {
-        return !cutOff && !paused && deployment.state == State.STOPPED && deployment.identified;
-    }
-
-    private void startDue() {
         List<Deployment> due;
         synchronized (this) {
-            awaitsQuorum = false;
-            due = select(this::isDue);
+            due = select(each -> !cutOff && !awaitsQuorum && each.state == State.STOPPED && each.identified);
             due.forEach(each -> each.state = State.STARTING);
         }
         due.forEach(this::start);

@@ -21,6 +21,7 @@ final class HighAvailability {
     private final HaVerticles verticles;
     private final HaRegistry registry;
     private final HaFailover failover;
+    private final int quorumSize;
     private final AtomicBoolean enabled = new AtomicBoolean();
     private volatile boolean closing; // Vert.x must not wait for the cluster
     private volatile CompletionStage<?> entryRemoved = CompletableFuture.completedFuture(null);
@@ -33,10 +34,10 @@ final class HighAvailability {
         self = node.id();
         this.sessions = sessions;
         this.members = members;
-        HaQuorum quorum = new HaQuorum(node.vertx(), quorumSize, task -> sessions.dispatchAfter(0, task));
-        verticles = new HaVerticles(self, node.vertx(), quorum, log, this::publish, sessions::dispatchAfter);
+        this.quorumSize = quorumSize;
+        verticles = new HaVerticles(self, node.vertx(), log, this::publish, sessions::dispatchAfter);
         registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
-        failover = new HaFailover(self, sessions, members, verticles, registry, quorum);
+        failover = new HaFailover(self, sessions, members, verticles, registry, quorumSize);
     }
 
     private void publish() {
@@ -51,7 +52,13 @@ final class HighAvailability {
     }
 
     boolean supervise(NodeListener listener) {
-        return failover.supervise(listener);
+        boolean supervised = failover.supervise(listener);
+        if (supervised && quorumSize == 0) {
+            node.log().warn("cannot read Vert.x's quorumSize, because Vert.x did not discover this cluster manager;"
+                    + " if it is above 1, an HA verticle may briefly run twice after a partition. Merge the files"
+                    + " META-INF/services/io.vertx.core.spi.VertxServiceProvider in the fat jar");
+        }
+        return supervised;
     }
 
     /** A node with HA must learn ahead of time that its session may expire. May be repeated. */

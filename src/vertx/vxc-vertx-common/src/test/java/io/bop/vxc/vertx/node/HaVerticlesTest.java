@@ -29,7 +29,7 @@ class HaVerticlesTest {
                     stopping.complete(stopped);
                 }
             }).toCompletionStage());
-            HaVerticles verticles = new HaVerticles("self", vertx, new HaQuorum(vertx, 1, Runnable::run), null,
+            HaVerticles verticles = new HaVerticles("self", vertx, null,
                     () -> changed.complete(null), (delay, task) -> { });
             verticles.report(entry(id));
             vertx.undeploy(id); // without a report, like a suspension
@@ -49,8 +49,7 @@ class HaVerticlesTest {
     void theEntryListsTheLatestUndeployedVerticlesUpToItsLimit() {
         Vertx vertx = Vertx.vertx();
         try {
-            HaVerticles verticles = new HaVerticles("self", vertx, new HaQuorum(vertx, 1, Runnable::run), null,
-                    () -> { }, (delay, task) -> { });
+            HaVerticles verticles = new HaVerticles("self", vertx, null, () -> { }, (delay, task) -> { });
             Verticle first = HaEntry.parse("other", entry(0)).verticles.get(0);
             for (int i = 0; i <= HaVerticles.UNDEPLOYED_MAX; i++) {
                 verticles.report(entry(i)); // replaces the previous deployment

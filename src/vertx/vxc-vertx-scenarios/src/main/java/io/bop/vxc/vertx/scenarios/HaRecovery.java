@@ -6,9 +6,15 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.spi.cluster.ClusterManager;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +145,7 @@ public abstract class HaRecovery extends Scenario {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aVerticleThatWaitsForAQuorumDoesNotStartAfterItsFailover(boolean afterRejoin) {
-        join(config(server.endpoint()).put("onlyGivenEndpoints", true)); // an empty cluster forgets its verticles
+        keepClusterOccupied();
         Node other = joinHa(2, 0);
         Node node = joinHa(2, 1);
         if (afterRejoin) {
@@ -149,6 +155,44 @@ public abstract class HaRecovery extends Scenario {
             other.close();
             Wait.until("the verticle stops", Worker.RUNNING::isEmpty);
         }
+        assertOnlyTheFailoverStartsItsVerticle(node);
+    }
+
+    /** A closing node removes its entry before it leaves. Vert.x counts while it holds the monitor of its manager. */
+    @Test
+    void aVerticleDoesNotStartAfterItsFailoverIfAnEntryDisappearedDuringACount() throws Exception {
+        keepClusterOccupied();
+        Node leaving = join(config(server.endpoint()).put("onlyGivenEndpoints", true));
+        Node other = joinHa(2, 0);
+        Node node = joinHa(2, 1);
+        Object haManager = node.vertx.getClass().getMethod("haManager").invoke(node.vertx);
+        synchronized (haManager) {
+            leaving.close();
+            Wait.until("Vert.x is notified", () -> isAwaited(haManager));
+            other.manager.getSyncMap("__vertx.haInfo").remove(other.id());
+        }
+        Wait.until("the count ends", () -> Thread.getAllStackTraces().values().stream().flatMap(Arrays::stream)
+                .noneMatch(frame -> frame.getClassName().equals(haManager.getClass().getName())));
+        Future<String> failsWithQuorum = node.vertx.deployVerticle("missing", new DeploymentOptions().setHa(true));
+        Wait.until("Vert.x acts on its count", () -> failsWithQuorum.isComplete() || Worker.RUNNING.isEmpty());
+        other.close();
+        Wait.until("the verticle stops", Worker.RUNNING::isEmpty);
+        assertOnlyTheFailoverStartsItsVerticle(node);
+    }
+
+    private static boolean isAwaited(Object monitor) {
+        return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
+                .map(ThreadInfo::getLockInfo)
+                .anyMatch(lock -> lock != null && lock.getIdentityHashCode() == System.identityHashCode(monitor));
+    }
+
+    /** An empty cluster forgets its HA verticles. */
+    private void keepClusterOccupied() {
+        join(config(server.endpoint()).put("onlyGivenEndpoints", true));
+    }
+
+    /** The node has a stopped verticle and no quorum. */
+    private void assertOnlyTheFailoverStartsItsVerticle(Node node) {
         isolate(node);
         Future<String> queuedLast = Worker.deploy(node, "marker");
         Node taker = joinHa(2, 0);
@@ -159,6 +203,21 @@ public abstract class HaRecovery extends Scenario {
         of(queuedLast);
         assertWorkers(2, taker);
         assertEquals(3, Worker.STARTED.size(), "the original, its copy and the marker");
+    }
+
+    /** Like a missing service file, a wrapper hides the manager from Vert.x 5. Vert.x 4 needs no discovery. */
+    @Test
+    void anUnknownQuorumSizeIsLogged() {
+        Said said = closing(new Said());
+        joinHa(1, 0);
+        assertEquals(0, said.count("quorumSize"));
+        ClusterManager manager = Generation.present().manager(config(server.endpoint()));
+        Object wrapper = java.lang.reflect.Proxy.newProxyInstance(getClass().getClassLoader(),
+                new Class<?>[] {ClusterManager.class}, (self, method, arguments) -> method.invoke(manager, arguments));
+        of(of(Vertx.builder().with(new VertxOptions().setHAEnabled(true)).withClusterManager((ClusterManager) wrapper)
+                .buildClustered()).close());
+        int warnings = System.getProperty("vertxVersion").startsWith("4") ? 0 : 1;
+        assertEquals(warnings, said.count("quorumSize", "META-INF/services"));
     }
 
     @Test
