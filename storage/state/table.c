@@ -286,7 +286,7 @@ void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, packed);
 
-    __builtin_prefetch(&table->index.shards[hash % VXC_INDEX_SHARDS]);
+    vxc_index_prefetch_shard(&table->index, hash);
     prefetch_newest(table);
     if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
         prefetch_oldest(table);

@@ -156,6 +156,11 @@ uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key)
     return XXH3_64bits_withSeed(key.data, key.size, index->seed);
 }
 
+void vxc_index_prefetch_shard(const struct vxc_index *index, uint64_t hash)
+{
+    __builtin_prefetch(&index->shards[hash % VXC_INDEX_SHARDS]);
+}
+
 void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash)
 {
     const struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];

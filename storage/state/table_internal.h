@@ -110,7 +110,8 @@ void vxc_index_init(struct vxc_index *index);
 void vxc_index_deinit(struct vxc_index *index); /* frees all rows in it */
 uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key);
 struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash);
-/* Request what a lookup will read, without waiting. The second reads what the first requests. */
+/* Request what a lookup will read, without waiting. Each reads what the previous one requests. */
+void vxc_index_prefetch_shard(const struct vxc_index *index, uint64_t hash);
 void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash);
 void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash);
 void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t hash);
