@@ -28,6 +28,10 @@ target_link_options(vxcd PRIVATE ${request_options})
 foreach(target vxcd vxc_admin vxc_page vxc_node vxc_tls vxc_image vxc_cli)
     target_compile_options(${target} PRIVATE -O1 -Wno-restrict)
 endforeach()
+# These files of the same layers run for every TLS record, embedded call or loop iteration.
+file(GLOB embedded_calls ${PROJECT_SOURCE_DIR}/src/node/local/*.c)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/src/tls/stream.c ${embedded_calls}
+    ${PROJECT_SOURCE_DIR}/src/node/lifecycle/drive.c TARGET_DIRECTORY vxc_tls vxc_node PROPERTIES COMPILE_OPTIONS -O2)
 # The load generator of `vxc bench` must keep up with the server.
 set_source_files_properties(vxc/load/load.c vxc/load/load_conn.c vxc/load/load_ops.c
     TARGET_DIRECTORY vxc_cli PROPERTIES COMPILE_OPTIONS -O2)
