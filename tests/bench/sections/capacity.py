@@ -8,7 +8,7 @@ from typing import Any
 import figures
 from applications import Fleet
 from clusters import VxcdCluster
-from programs import BenchError, Vxcd, anonymous_bytes, loop_cpu_ns, quiesce, written_bytes
+from programs import BenchError, Vxcd, anonymous_bytes, loop_cpu_ns, proc_field, quiesce, written_bytes
 
 NAME, TITLE = "capacity", "Cost of writes and sessions"
 KEYS, VALUE_SIZE, SECONDS = 100_000, 256, 10
@@ -23,7 +23,7 @@ def _cost(node: Vxcd) -> Iterator[dict[str, float]]:
     """Yields a dict that has the totals when the block ends."""
     def totals() -> dict[str, float]:
         return {"loop_us": loop_cpu_ns(node.pid) / 1e3, "cpu_us": node.cpu_seconds() * 1e6,
-                "written_bytes": written_bytes(node.pid)}
+                "written_bytes": written_bytes(node.pid), "write_calls": proc_field("%d/io" % node.pid, "syscw")}
     before = totals()
     found: dict[str, float] = {}
     yield found
@@ -57,6 +57,7 @@ def _sessions(ctx: Any, primary: Vxcd) -> dict[str, float]:
         if fleet.failures:
             raise BenchError("sessions failed: %s" % dict(fleet.failures))
         return {"count": count, "loop_percent": cost["loop_us"] / seconds / 1e4, "ping_us": cost["loop_us"] / pings,
+                "write_calls": cost["write_calls"] / pings,
                 "memory_bytes": (anonymous_bytes(primary.pid) - memory) / count}
 
 
@@ -77,8 +78,8 @@ def measure(ctx: Any) -> figures.Summary:
     return raw
 
 
-def targets(_raw: figures.Summary) -> list[dict]:
-    return []
+def targets(raw: figures.Summary) -> list[dict]:
+    return [figures.at_most("the primary's write calls per ping", raw["sessions"]["write_calls"], 1.1)]
 
 
 def put_table(raw: figures.Summary) -> str:
