@@ -194,7 +194,7 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
            vxc_store_cursor_next(cursor, &key, &stored, &err) == 0) {
         VXC_UNINITIALIZED struct vxc_packed_key buffer;
         const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-        const uint64_t hash = vxc_index_hash(&table->index, packed);
+        const uint64_t hash = vxc_index_hash(&table->index, db, key);
         struct vxc_row **slot = &waiting[count % PREFETCH];
 
         if (stored.size > CACHED_VALUE_MAX) {
@@ -282,9 +282,7 @@ static void prefetch_newest(struct vxc_table *table)
 
 void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
-    VXC_UNINITIALIZED struct vxc_packed_key buffer;
-    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-    const uint64_t hash = vxc_index_hash(&table->index, packed);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
 
     vxc_index_prefetch_shard(&table->index, hash);
     prefetch_newest(table);
@@ -300,7 +298,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
 {
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-    const uint64_t hash = vxc_index_hash(&table->index, packed);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row *row;
 
     if (!table->expects_more && table->expected_begin != table->expected_end) {
@@ -422,7 +420,7 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 {
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-    const uint64_t hash = vxc_index_hash(&table->index, packed);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
@@ -448,7 +446,7 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 {
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
-    const uint64_t hash = vxc_index_hash(&table->index, packed);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;

@@ -82,7 +82,7 @@ static void place(struct vxc_index_shard *shard, struct vxc_row *row, uint64_t h
 
 static uint64_t hash_of_row(const struct vxc_index *index, const struct vxc_row *row)
 {
-    return vxc_index_hash(index, vxc_row_key_of(row));
+    return vxc_index_hash_packed(index, vxc_row_key_of(row));
 }
 
 /* For a walk over the buckets of a shard that reads every row and has reached `at`. */
@@ -151,9 +151,17 @@ void vxc_index_deinit(struct vxc_index *index)
     }
 }
 
-uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key)
+__attribute__((flatten)) uint64_t vxc_index_hash(const struct vxc_index *index,
+                                                 enum vxc_database db, struct vxc_slice key)
 {
-    return XXH3_64bits_withSeed(key.data, key.size, index->seed);
+    return XXH3_64bits_withSeed(key.data, key.size, index->seed + (uint64_t)db);
+}
+
+uint64_t vxc_index_hash_packed(const struct vxc_index *index, struct vxc_slice packed)
+{
+    VXC_UNINITIALIZED struct vxc_row_key buffer;
+
+    return vxc_index_hash(index, vxc_packed_database(packed), vxc_key_unpack(packed, &buffer));
 }
 
 void vxc_index_prefetch_shard(const struct vxc_index *index, uint64_t hash)

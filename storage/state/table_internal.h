@@ -108,7 +108,10 @@ struct vxc_index {
 
 void vxc_index_init(struct vxc_index *index);
 void vxc_index_deinit(struct vxc_index *index); /* frees all rows in it */
-uint64_t vxc_index_hash(const struct vxc_index *index, struct vxc_slice key);
+/* The hash is that of the unpacked key: reading a key that has just been packed byte by byte would
+ * stall the processor until those stores have completed. */
+uint64_t vxc_index_hash(const struct vxc_index *index, enum vxc_database db, struct vxc_slice key);
+uint64_t vxc_index_hash_packed(const struct vxc_index *index, struct vxc_slice packed);
 struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash);
 /* Request what a lookup will read, without waiting. Each reads what the previous one requests. */
 void vxc_index_prefetch_shard(const struct vxc_index *index, uint64_t hash);

@@ -15,7 +15,7 @@ static void add_row(struct sum *sum, struct vxc_row *row)
 
 static struct vxc_row *find(const struct vxc_table *table, struct vxc_slice packed)
 {
-    return vxc_index_find(&table->index, packed, vxc_index_hash(&table->index, packed));
+    return vxc_index_find(&table->index, packed, vxc_index_hash_packed(&table->index, packed));
 }
 
 static bool is_detached(const struct vxc_row *row)

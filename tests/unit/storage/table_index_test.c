@@ -31,17 +31,26 @@ static int tear_down(void **state)
 
 static uint64_t hash_of(uint64_t number)
 {
-    return vxc_index_hash(&index_, vxc_slice(&number, sizeof number));
+    return vxc_index_hash(&index_, VXC_DB_META, vxc_slice(&number, sizeof number));
+}
+
+static struct vxc_slice key_of(uint64_t number, struct vxc_packed_key *buffer)
+{
+    return vxc_key_pack(VXC_DB_META, vxc_slice(&number, sizeof number), buffer);
 }
 
 static struct vxc_row *find(uint64_t number)
 {
-    return vxc_index_find(&index_, vxc_slice(&number, sizeof number), hash_of(number));
+    struct vxc_packed_key buffer;
+
+    return vxc_index_find(&index_, key_of(number, &buffer), hash_of(number));
 }
 
 static struct vxc_row *create(uint64_t number)
 {
-    return vxc_row_create(vxc_slice(&number, sizeof number), 0);
+    struct vxc_packed_key buffer;
+
+    return vxc_row_create(key_of(number, &buffer), 0);
 }
 
 static void remove_number(uint64_t number)
@@ -109,9 +118,10 @@ static void a_sliding_window_of_keys_keeps_its_size(void **state)
 
 static bool evicts_odd(void *data, struct vxc_row *row)
 {
+    struct vxc_row_key buffer;
     uint64_t number;
 
-    memcpy(&number, row->data, sizeof number);
+    memcpy(&number, vxc_key_unpack(vxc_row_key_of(row), &buffer).data, sizeof number);
     ++*(uint64_t *)data;
     return number % 2 == 1;
 }
