@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/crc.h"
 #include "wire/frame.h"
+#include "wire/message.h"
 
 #include <stdlib.h>
 
@@ -23,6 +24,22 @@ static void check_same(const struct vxc_frame *frame, const uint8_t *bytes)
     vxc_buffer_free(&out);
 }
 
+/* A fragment's checksum covers only its header. */
+static void fix_checksum(uint8_t *bytes, size_t size)
+{
+    struct vxc_frame frame;
+    uint32_t need;
+    uint32_t checked = vxc_load_u32(bytes + 4);
+
+    vxc_check(checked >= VXC_FRAME_HEADER_SIZE && checked <= size);
+    if (vxc_load_u16(bytes + 10) == VXC_KIND_FRAGMENT) {
+        checked = VXC_FRAME_HEADER_SIZE;
+    }
+    vxc_store_u32(bytes, vxc_crc32(0, bytes + 4, checked - 4));
+    vxc_check(vxc_frame_decode(vxc_slice(bytes, size), VXC_FRAME_SIZE_MAX, &frame, &need) !=
+              VXC_ECRC);
+}
+
 static void read_stream(uint8_t *bytes, size_t size)
 {
     while (size > 0) {
@@ -30,9 +47,7 @@ static void read_stream(uint8_t *bytes, size_t size)
         uint32_t need = 0;
         int rv = vxc_frame_decode(vxc_slice(bytes, size), VXC_FRAME_SIZE_MAX, &frame, &need);
         if (rv == VXC_ECRC) {
-            uint32_t frame_size = vxc_load_u32(bytes + 4);
-            vxc_check(frame_size >= VXC_FRAME_HEADER_SIZE && frame_size <= size);
-            vxc_store_u32(bytes, vxc_crc32(0, bytes + 4, frame_size - 4));
+            fix_checksum(bytes, size);
             continue;
         }
         if (rv != 0) {
