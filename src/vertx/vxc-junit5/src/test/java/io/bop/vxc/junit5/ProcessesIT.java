@@ -42,9 +42,12 @@ class ProcessesIT {
         temporary = Files.createDirectory(directory.resolve("tmp"));
     }
 
+    /** Windows cannot delete an open file, and may close a process's files after it has reported its exit. */
     @AfterEach
     void killTheForks() {
         forks.forEach(Process::destroyForcibly);
+        File output = directory.resolve("output").toFile();
+        Wait.until("the forks have closed their output", () -> output.delete() || !output.exists());
     }
 
     /** Paths in arguments are relative, because Windows converts them to its code page. */
