@@ -119,6 +119,7 @@ public abstract class Members extends Scenario {
         Wait.until("it is gone", () -> second.heard("left", first));
         Wait.until("it is back", () -> second.heard("added", first));
         Wait.until("its entry is back", () -> haInfo(second).containsKey(first.id()));
+        Wait.until("it has resumed", first::isConnected); // until then, a removal does not wait for the server
         haInfo(first).remove(first.id());
         expire(first);
         Wait.until("it is back again", () -> second.news.stream().filter(("added " + first.id())::equals).count() == 2);
