@@ -17,7 +17,9 @@ import java.lang.management.ThreadInfo;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -166,12 +168,15 @@ public abstract class HaRecovery extends Scenario {
         Node other = joinHa(2, 0);
         Node node = joinHa(2, 1);
         Object haManager = node.vertx.getClass().getMethod("haManager").invoke(node.vertx);
+        long counter;
         synchronized (haManager) {
             leaving.close();
-            Wait.until("Vert.x is notified", () -> isAwaited(haManager));
+            Wait.until("Vert.x is notified", () -> awaiting(haManager).isPresent());
+            counter = awaiting(haManager).get().getThreadId();
             other.manager.getSyncMap("__vertx.haInfo").remove(other.id());
         }
-        Wait.until("the count ends", () -> Thread.getAllStackTraces().values().stream().flatMap(Arrays::stream)
+        Wait.until("the count ends", () -> threads().filter(thread -> thread.getThreadId() == counter)
+                .flatMap(thread -> Arrays.stream(thread.getStackTrace()))
                 .noneMatch(frame -> frame.getClassName().equals(haManager.getClass().getName())));
         Future<String> failsWithQuorum = node.vertx.deployVerticle("missing", new DeploymentOptions().setHa(true));
         Wait.until("Vert.x acts on its count", () -> failsWithQuorum.isComplete() || Worker.RUNNING.isEmpty());
@@ -180,10 +185,13 @@ public abstract class HaRecovery extends Scenario {
         assertOnlyTheFailoverStartsItsVerticle(node);
     }
 
-    private static boolean isAwaited(Object monitor) {
-        return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
-                .map(ThreadInfo::getLockInfo)
-                .anyMatch(lock -> lock != null && lock.getIdentityHashCode() == System.identityHashCode(monitor));
+    private static Stream<ThreadInfo> threads() {
+        return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false));
+    }
+
+    private static Optional<ThreadInfo> awaiting(Object monitor) {
+        return threads().filter(thread -> thread.getLockInfo() != null
+                && thread.getLockInfo().getIdentityHashCode() == System.identityHashCode(monitor)).findFirst();
     }
 
     /** An empty cluster forgets its HA verticles. */
