@@ -31,6 +31,7 @@ final class HaFailover implements NodeListener {
     /** Milliseconds until a failover is checked for completion. It doubles after each incomplete one. */
     private static final long CHECK_MS_MIN = 2000;
     private static final long CHECK_MS_MAX = 16_000;
+    private static final String NO_GROUP = "{\"verticles\":[],\"group\":\"__vxc.withoutHa\"}";
 
     private final String self;
     private final Sessions sessions;
@@ -145,8 +146,8 @@ final class HaFailover implements NodeListener {
     }
 
     /**
-     * Makes Vert.x count its quorum in the current view, which is empty while this node is suspended. This node reports
-     * itself: for a node without an entry, Vert.x would count later, on a timer that {@link #notifyVertx} cannot delay.
+     * Makes Vert.x count its quorum in the current view, which is empty while this node is suspended. It counts only in
+     * its listener, and only for a node with an entry, so this node reports itself.
      */
     void recountQuorum() {
         notifyVertx(() -> delegate.nodeAdded(self));
@@ -173,6 +174,14 @@ final class HaFailover implements NodeListener {
             return registry.get(id); // Vert.x's first count; the entry may have been written before it was awaited
         }
         return entry;
+    }
+
+    /**
+     * Returns what Vert.x sees instead of a missing entry. It would poll for that of a member, and then count its
+     * quorum on a timer that {@link #notifyVertx} cannot delay.
+     */
+    String placeholder(Object id) {
+        return delegate != null && members.nodes().contains(id) ? NO_GROUP : null;
     }
 
     Map<String, String> entries() {

@@ -82,10 +82,11 @@ final class HighAvailability {
     /** A missing entry can cost Vert.x its quorum, so it is withheld for the reason given at {@link #cutOff}. */
     String get(Object id) {
         String entry = failover.get(id);
-        if (entry == null) {
-            mayLoseQuorum.join();
+        if (entry != null) {
+            return entry;
         }
-        return entry;
+        mayLoseQuorum.join();
+        return failover.placeholder(id);
     }
 
     Map<String, String> entries() {

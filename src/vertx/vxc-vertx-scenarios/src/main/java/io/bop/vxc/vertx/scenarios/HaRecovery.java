@@ -14,6 +14,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
+import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -183,6 +184,20 @@ public abstract class HaRecovery extends Scenario {
         other.close();
         Wait.until("the verticle stops", Worker.RUNNING::isEmpty);
         assertOnlyTheFailoverStartsItsVerticle(node);
+    }
+
+    /** A count on that timer could lose the quorum before the verticles have stopped. */
+    @Test
+    void vertxDoesNotPollForTheEntryOfANodeWithoutHa() throws Exception {
+        keepClusterOccupied();
+        Node node = joinHa(2, 0);
+        Object haManager = node.vertx.getClass().getMethod("haManager").invoke(node.vertx);
+        Field timer = haManager.getClass().getDeclaredField("checkQuorumTimerID");
+        timer.setAccessible(true);
+        assertEquals(-1, timer.getLong(haManager), "after the first count");
+        joinHa(2, 0);
+        of(Worker.deploy(node, KIND));
+        assertEquals(-1, timer.getLong(haManager), "after a notification");
     }
 
     private static Stream<ThreadInfo> threads() {
