@@ -64,6 +64,8 @@ has_members() {
     wait_until "$hang_seconds" members_are "$@" || { at "$1" member list; tail -n 2 "$work"/*.log; return 1; }
 }
 
-cluster_id() { # LABEL
-    at "$1" status -o json | jq -r .cluster_id
+print_known_id() { grep '[1-9a-f]' <(at "$1" status -o json | jq -r .cluster_id); }
+
+cluster_id() { # LABEL: waits, because the id is zero until the node has applied the entry that contains it
+    wait_until "$hang_seconds" print_known_id "$1"
 }

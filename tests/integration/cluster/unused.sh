@@ -41,6 +41,7 @@ for label in a b c; do
 done
 check 'the three form one cluster' has_members 'a b c' 3 0
 id=$(cluster_id a)
+at a status --checkpoint >/dev/null # without a quorum, a restarted node applies nothing beyond its checkpoint
 crash a b c
 check 'which is kept although it is unused' keeps
 
