@@ -31,8 +31,8 @@
 #ifndef VXC_PEER_VERSION_MIN
 #define VXC_PEER_VERSION_MIN 1 /* that of release 0.1.0 */
 /* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3; 5: sites;
- * 6: format 5; 7: format 6 */
-#define VXC_PEER_VERSION_MAX 7
+ * 6: format 5; 7: format 6; 8: format 7 */
+#define VXC_PEER_VERSION_MAX 8
 #endif
 
 enum {

@@ -34,8 +34,9 @@ enum {
     VXC_FORMAT_EXPIRY = 6,       /* expired entries are removed in the background */
     VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
     VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
-    VXC_FORMAT_LATEST = VXC_FORMAT_EXPIRY,
-    VXC_FORMAT_LATEST_PEER_VERSION = 7, /* members that support it speak this peer protocol */
+    VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
+    VXC_FORMAT_LATEST = VXC_FORMAT_ORDER,
+    VXC_FORMAT_LATEST_PEER_VERSION = 8, /* members that support it speak this peer protocol */
 };
 
 enum vxc_command_flags {

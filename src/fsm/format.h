@@ -30,6 +30,7 @@ static inline const char *vxc_format_oldest_release(unsigned format)
            : format <= VXC_FORMAT_SITES     ? "0.2.0"
            : format <= VXC_FORMAT_EPHEMERAL ? "0.3.0"
            : format <= VXC_FORMAT_EXPIRY    ? "0.4.0"
+           : format <= VXC_FORMAT_ORDER     ? "0.5.0"
                                             : NULL;
 }
 

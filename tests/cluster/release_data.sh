@@ -102,7 +102,7 @@ reads_unmigrated() {
 }
 
 is_migrated() {
-    [ "$(status_value state_format)" = 6 ]
+    [ "$(status_value state_format)" = 7 ]
 }
 
 # keeps_sessions WHAT: the sessions of the release work on the running node, and closing them removes what they own.

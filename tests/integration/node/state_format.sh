@@ -91,15 +91,15 @@ equal 'and when no member has heard from it' 4 "$(format_after_write)"
 check 'the format proves that the missing member supports users' vxc user add shop --grant write:shop
 
 member_start 3
-check 'without the option, the cluster migrates' eventually has_format 6 1 2 3
+check 'without the option, the cluster migrates' eventually has_format 7 1 2 3
 for id in 1 2 3; do
-    check "member $id logs the migration" eventually member_said 'state_format_migrated .*from=4 to=6' "$id"
+    check "member $id logs the migration" eventually member_said 'state_format_migrated .*from=4 to=7' "$id"
 done
 
 # ---- a hold that comes too late ----
 
 member_start 4 --join "$VERTX_CLUSTER_ENDPOINTS" --state-format 4
 check 'a node with a lower hold joins' vxc member add "127.0.0.1:${member_ports[4]}" --id 4 --standby --wait 60s
-check 'and warns of it' eventually member_said 'state_format_not_held .*held=4 format=6' 4
-check 'as does vxc check' says 'the cluster already has format 6' vxc check
+check 'and warns of it' eventually member_said 'state_format_not_held .*held=4 format=7' 4
+check 'as does vxc check' says 'the cluster already has format 7' vxc check
 finish

@@ -540,7 +540,7 @@ static void a_hello_of_versions_to_come_can_be_read(void **state)
         uint8_t min, max;
         int code;
     } cases[] = {
-        {1, 1, 0}, {1, 2, 0}, {0, 255, 0}, {2, 2, 0}, {8, 8, VXC_EVERSION}, {8, 255, VXC_EVERSION}};
+        {1, 1, 0}, {1, 2, 0}, {0, 255, 0}, {2, 2, 0}, {9, 9, VXC_EVERSION}, {9, 255, VXC_EVERSION}};
     (void)state;
     make_world(NULL, NODES);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -1073,7 +1073,7 @@ static void nobody_makes_two_nodes_fall_back(void **state)
     make_world(SECRET, 1);
 
     be_dialed(&c, &hello, &transcript); /* the one that dials is told that the other is old */
-    assert_int_equal(hello.peer_hello.version_max, 7);
+    assert_int_equal(hello.peer_hello.version_max, 8);
     hello.peer_hello.version_max = 1;
     vxc_buffer_clear(&transcript);
     assert_int_equal(vxc_message_encode(&hello, &transcript), 0);
@@ -1088,7 +1088,7 @@ static void nobody_makes_two_nodes_fall_back(void **state)
     assert_true(caller_post(&c, hello_of(&p), false) > 0);
     assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &challenge, &p), 0);
     assert_int_equal(challenge.peer_challenge.version, 1);
-    p.hello.peer_hello.version_max = 7; /* as it was said */
+    p.hello.peer_hello.version_max = 8; /* as it was said */
     vxc_buffer_clear(&transcript);
     transcribe(&p.hello, &challenge, &transcript);
     hmac(SECRET, "vxc peer: the one that was dialed", &transcript, proof);

@@ -122,22 +122,34 @@ static void a_listing_continues_across_the_migration(void **state)
     harness_drop(list.key);
 }
 
-static void format_3_keeps_the_rows_of_format_2(void **state)
+static void assert_migration_keeps_rows(struct harness *h, unsigned format)
 {
-    const struct vxc_command command = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_ACCESS};
-    struct harness *h = *state;
+    const struct vxc_command command = {.op = VXC_OP_UPGRADE, .a = format};
     struct vxc_buffer before = {0}, after = {0};
 
     add_at(h, open_session(h, "a"), text("news"), text("n"), 1);
     read_pages(h, VXC_OP_DUMP, 0, &before);
     assert_true(harness_run(h, command)->found);
     harness_restart(h);
-    assert_int_equal(vxc_fsm_format(h->f.fsm), VXC_FORMAT_ACCESS);
+    assert_int_equal(vxc_fsm_format(h->f.fsm), format);
     read_pages(h, VXC_OP_DUMP, 0, &after);
     assert_true(before.size > 0);
     assert_true(vxc_slice_equal(vxc_buffer_slice(&before), vxc_buffer_slice(&after)));
     vxc_buffer_free(&before);
     vxc_buffer_free(&after);
+}
+
+static void format_3_keeps_the_rows_of_format_2(void **state)
+{
+    assert_migration_keeps_rows(*state, VXC_FORMAT_ACCESS);
+}
+
+static void format_7_keeps_the_rows_of_format_6(void **state)
+{
+    const struct vxc_command command = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_EXPIRY};
+
+    assert_true(harness_run(*state, command)->found);
+    assert_migration_keeps_rows(*state, VXC_FORMAT_ORDER);
 }
 
 static void a_later_format_needs_a_newer_version(void **state)
@@ -330,6 +342,7 @@ int main(void)
         test(the_migration_changes_nothing_that_clients_see, 1),
         test(a_listing_continues_across_the_migration, 1),
         test(format_3_keeps_the_rows_of_format_2, 2),
+        test(format_7_keeps_the_rows_of_format_6, 2),
         cmocka_unit_test(a_later_format_needs_a_newer_version),
         test(a_change_costs_the_same_at_any_size, 2),
         test(an_event_has_what_one_command_changed, 2),

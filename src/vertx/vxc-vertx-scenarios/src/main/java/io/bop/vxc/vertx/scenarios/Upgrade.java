@@ -71,7 +71,7 @@ public abstract class Upgrade extends Scenario {
         workload.awaitProgress();
         upgrade(servers[2]);
         for (Vxcd server : servers) {
-            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 6);
+            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 7);
         }
         leave(stayer);
         workload.awaitProgress();
