@@ -107,8 +107,7 @@ set(tier full)
 # Older releases.
 vxc_script(disk/rollback_full REQUIRES older.build.releases)
 vxc_add_test(older.release_refusal TIER full REQUIRES older.build.releases COMMAND tests/cluster/release_refusal.sh)
-vxc_add_test(older.release_fencing TIER full REQUIRES build.releases older.build.releases
-    COMMAND tests/cluster/release_fencing.sh)
+vxc_add_test(older.release_fencing TIER full REQUIRES older.build.releases COMMAND tests/cluster/release_fencing.sh)
 # Static and portable programs.
 vxc_add_test(build.static FIXTURE COST 900 LOCK compiler TIMEOUT 1800 COMMAND tools/package --no-install --quick static)
 # Alone, because it starts JVMs with the timeouts that users get, and rewrites jars that other tests read.

@@ -23,8 +23,8 @@ static void every_operation_is_implemented(void **state)
  * add its writes here. */
 static void a_new_write_needs_an_unreleased_format(void **state)
 {
-    enum { LAST_RELEASED_FORMAT = VXC_FORMAT_EPHEMERAL };
-    static const uint16_t released[][2] = {{1, 17},  {20, 28}, {30, 34}, {40, 45}, {50, 53},
+    enum { LAST_RELEASED_FORMAT = VXC_FORMAT_EXPIRY };
+    static const uint16_t released[][2] = {{1, 18},  {20, 28}, {30, 34}, {40, 45}, {50, 53},
                                            {60, 64}, {70, 72}, {80, 82}, {90, 92}};
 
     (void)state;
