@@ -60,6 +60,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
     struct vxc_reader reader = vxc_reader(bytes);
     const uint16_t op = vxc_reader_u16(&reader);
     const uint16_t present = vxc_reader_u16(&reader);
+    const bool is_ordered = (present & 1u << VXC_FIELD_ORDERED) != 0;
     uint64_t words[U64_FIELD_COUNT] = {0};
     struct vxc_slice fields[FIELD_COUNT - U64_FIELD_COUNT] = {{0}};
     struct vxc_lock_fence fence = {0};
@@ -70,7 +71,8 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
     if (vxc_op_name(op) == NULL) {
         return VXC_EVERSION;
     }
-    if (present >> (VXC_FIELD_FENCE + 1) != 0) {
+    if (present >> (VXC_FIELD_ORDERED + 1) != 0 ||
+        (is_ordered && (present & 1u << VXC_FIELD_SEQUENCE) == 0)) {
         return VXC_ECORRUPT;
     }
     for (int field = 0; field < U64_FIELD_COUNT; field++) {
@@ -104,6 +106,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
         return VXC_ECORRUPT;
     }
     *command = (struct vxc_command){.op = op,
+                                    .is_ordered = is_ordered,
                                     .flags = words[VXC_FIELD_FLAGS],
                                     .namespace_id = words[VXC_FIELD_NAMESPACE],
                                     .session = words[VXC_FIELD_SESSION],
@@ -191,7 +194,7 @@ static int measure(const struct vxc_command *command, uint16_t *present, size_t 
                               command->b};
     const struct vxc_slice fields[] = {command->name, command->key, command->value,
                                        command->expect};
-    unsigned bits = 0;
+    unsigned bits = command->is_ordered && command->sequence != 0 ? 1u << VXC_FIELD_ORDERED : 0;
     size_t total = COMMAND_HEAD_SIZE;
 
     for (int i = 0; i < U64_FIELD_COUNT; i++) {

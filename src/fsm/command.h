@@ -80,6 +80,7 @@ enum vxc_field {
     VXC_FIELD_VALUE,     /* bytes */
     VXC_FIELD_EXPECT,    /* bytes */
     VXC_FIELD_FENCE,     /* token u64, lock bytes; never in a nested command */
+    VXC_FIELD_ORDERED,   /* has no bytes; only with a sequence */
 };
 
 /* The condition that a lock is held with a fencing token (objects/fencing.h). */
@@ -90,6 +91,7 @@ struct vxc_lock_fence {
 
 struct vxc_command {
     uint16_t op;
+    bool is_ordered;       /* it must not pass an earlier sequence (sessions/session_reply.h) */
     uint64_t flags;        /* enum vxc_command_flags */
     uint64_t namespace_id; /* 0 = the default namespace, which always exists */
     uint64_t session;      /* 0 = none */

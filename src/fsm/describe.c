@@ -275,6 +275,7 @@ static void add_fields(const struct vxc_command *command, bool lists, struct vxc
     add_u64_unless_zero(json, "session", command->session);
     add_u64_unless_zero(json, "sequence", command->sequence);
     add_u64_unless_zero(json, "floor", command->floor);
+    add_u64_unless_zero(json, "ordered", command->is_ordered);
     if (command->a != 0) {
         vxc_json_i64(json, "a", command->a);
     }

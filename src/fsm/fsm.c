@@ -235,7 +235,11 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     if (rv < 0) {
-        vxc_result_fail(result, rv, vxc_strerror(rv));
+        vxc_result_fail(result, rv,
+                        rv == VXC_ECONFLICT
+                            ? "the write had no effect: its first attempt was rejected, and a "
+                              "later write of the session has taken effect since"
+                            : vxc_strerror(rv));
         result->index = fsm->index;
         return;
     }

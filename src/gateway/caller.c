@@ -578,6 +578,7 @@ void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
     r->state = VXC_PENDING_REFUSED;
     r->code = rv != 0 ? rv : code;
     r->text = rv != 0 ? NULL : text;
+    vxc_order_on_refusal(r, r->code);
 }
 
 void vxc_pending_proposed(struct vxc_pending *r)

@@ -259,6 +259,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     command.session = vxc_caller_session(caller);
     command.sequence = frame->sequence;
     command.floor = frame->floor;
+    command.is_ordered = vxc_order_applies(caller, frame->sequence);
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
         command.b = frame->sequence; /* the ticket by which its outcome is known */
     }
@@ -454,6 +455,9 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (vxc_pending_begins(kind)) {
         on_beginning(caller, frame, &m);
+    } else if (!vxc_order_admits(caller, frame)) {
+        vxc_pending_refuse_frame(caller, frame, VXC_EBUSY,
+                                 "busy: an earlier write of this session must be retried first");
     } else if (!vxc_caller_admit_write(caller, &m, frame->payload.size)) {
         g->stats.requests_total--; /* it is counted when it arrives again */
     } else if (kind < VXC_KIND_ERROR_REPLY) {
@@ -557,6 +561,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     if (result->code == 0) {
         vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->begun_us);
         vxc_backlog_charge(caller);
+    } else {
+        vxc_order_on_refusal(r, result->code); /* later writes need no place in the log */
     }
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_opened(g, result->token);

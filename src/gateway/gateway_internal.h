@@ -36,10 +36,11 @@ enum {
     VXC_FEATURE_RESUME = 512,     /* that request is a resume */
     VXC_FEATURE_SHARED_LOCKS = 1024, /* confirmed only from VXC_FORMAT_SHARED_LOCKS on */
     VXC_FEATURE_CLOSING = 2048,      /* a deliberate close is announced */
-    VXC_FEATURES = VXC_FEATURE_CLOSING | VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME |
-                   VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION |
-                   VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
-                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_ORDER = 4096,        /* confirmed only from VXC_FORMAT_ORDER on */
+    VXC_FEATURES = VXC_FEATURE_ORDER | VXC_FEATURE_CLOSING | VXC_FEATURE_SHARED_LOCKS |
+                   VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID |
+                   VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
+                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -226,6 +227,7 @@ struct vxc_caller {
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
     uint64_t features;                     /* agreed in its hello */
+    uint64_t withheld_features;            /* of them, those that its hello reply has omitted */
     uint64_t epoch;                        /* that its hello_reply named; 0 = it had none */
     uint32_t max_staleness_ms;             /* of its stale reads; 0 = no limit */
     LIST_ENTRY(vxc_caller) of_topology;    /* valid while follows_members */
@@ -238,7 +240,7 @@ struct vxc_caller {
     bool has_announced;       /* a resume */
     bool is_dated;            /* its serial is final */
     bool lacks_cluster_id;    /* its last hello reply had none */
-    bool lacks_shared_locks;  /* its last hello reply withheld that feature */
+    bool awaits_restart;      /* a sequenced write was refused (order.c) */
     bool operates;            /* a guest that says that it is an operator */
     uint8_t round_spacing_ms; /* not 0 if its last frame was the ping of an idle session */
     bool awaits_round;        /* a read waits for its round, or for a paused entry */
@@ -331,7 +333,7 @@ struct vxc_gateway {
         LIST_HEAD(, vxc_caller) callers;
         uint32_t checksum;      /* of the members, as last sent */
         bool owes_cluster_id;   /* a caller may lack it */
-        bool owes_shared_locks; /* likewise */
+        uint64_t owed_features; /* likewise */
         uint64_t due_ms;        /* of the next check */
     } topology;
     struct {
@@ -532,6 +534,15 @@ bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace
  * refused. */
 bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame);
 
+/* ---- order.c ---- */
+
+/* Whether the caller's write with this sequence number must keep its order. */
+bool vxc_order_applies(const struct vxc_caller *caller, uint64_t sequence);
+/* The request has had no effect, and gets this error. */
+void vxc_order_on_refusal(const struct vxc_pending *request, int code);
+/* False if this write must be refused, because an earlier one has been. */
+bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame);
+
 /* ---- read.c ---- */
 
 /* False while a paused entry or this turn's work limit holds back a read of this kind, or a resume.
@@ -665,7 +676,8 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
 
 void vxc_session_begin(struct vxc_pending *request, const struct vxc_message *message);
 bool vxc_gateway_has_cluster_id(const struct vxc_gateway *gateway);
-bool vxc_gateway_has_shared_locks(const struct vxc_gateway *gateway);
+/* The features that the state format allows. */
+uint64_t vxc_gateway_features(const struct vxc_gateway *gateway);
 /* Repeats the hello reply as an event if the cluster has got its id or a feature since. */
 void vxc_session_repeat_hello(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */

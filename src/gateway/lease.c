@@ -344,7 +344,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
 /* Proposes what is due for a session. Otherwise returns the ms until something can be. */
 static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
 {
-    const struct vxc_grace grace = vxc_gateway_has_shared_locks(g)
+    const struct vxc_grace grace = (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
                                        ? lease->grace
                                        : (struct vxc_grace){.expire_ms = lease->grace.expire_ms};
     const uint64_t silent_ms =

@@ -17,9 +17,15 @@ bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
     return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
 }
 
-bool vxc_gateway_has_shared_locks(const struct vxc_gateway *g)
+uint64_t vxc_gateway_features(const struct vxc_gateway *g)
 {
-    return vxc_gateway_has_state(g) && vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_SHARED_LOCKS;
+    const unsigned format = vxc_gateway_has_state(g) ? vxc_fsm_format(g->options.fsm) : 0;
+    uint64_t features = VXC_FEATURES;
+
+    if (format < VXC_FORMAT_SHARED_LOCKS) {
+        features -= VXC_FEATURE_SHARED_LOCKS;
+    }
+    return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
 }
 
 /* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
@@ -46,7 +52,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_replica_status(g->options.replica, &status);
     }
     m.hello_reply.version = VXC_PROTOCOL_VERSION;
-    m.hello_reply.features = caller->features;
+    m.hello_reply.features = caller->features & vxc_gateway_features(g);
     m.hello_reply.node_id = g->options.node_id;
     m.hello_reply.cluster_id =
         vxc_slice(vxc_gateway_has_state(g) ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
@@ -77,12 +83,8 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_topology_subscribe(caller);
         g->topology.owes_cluster_id = true;
     }
-    caller->lacks_shared_locks =
-        !vxc_gateway_has_shared_locks(g) && (caller->features & VXC_FEATURE_SHARED_LOCKS) != 0;
-    if (caller->lacks_shared_locks) {
-        m.hello_reply.features -= VXC_FEATURE_SHARED_LOCKS;
-        g->topology.owes_shared_locks = true;
-    }
+    caller->withheld_features = caller->features - m.hello_reply.features;
+    g->topology.owed_features |= caller->withheld_features;
     vxc_reply_message(caller, request_id, flags, &m);
     if (g->is_stopping) {
         vxc_caller_announce_close(caller);
@@ -95,8 +97,7 @@ void vxc_session_repeat_hello(struct vxc_caller *caller)
 
     if ((caller->lacks_cluster_id && vxc_gateway_has_cluster_id(g) &&
          !VXC_PLANTED(cluster_id_not_announced)) ||
-        (caller->lacks_shared_locks && vxc_gateway_has_shared_locks(g) &&
-         caller->epoch == g->epoch)) {
+        ((caller->withheld_features & vxc_gateway_features(g)) != 0 && caller->epoch == g->epoch)) {
         answer_hello(caller, 0, VXC_FRAME_EVENT);
     }
 }

@@ -231,26 +231,30 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
     struct vxc_session *session = vxc_session_find(fsm, command->session);
-    uint64_t floor;
     int rv;
 
     if (session == NULL) {
         return VXC_ESESSION;
     }
-    floor = session->replies.floor;
-    rv = vxc_reply_window_admit(&session->replies, command->sequence, command->floor, command->op,
-                                result);
-    if (session->replies.floor != floor) {
+    struct vxc_reply_window *replies = &session->replies;
+    const uint64_t floor = replies->floor;
+    const bool awaited_restart = replies->awaits_restart;
+
+    rv = vxc_reply_window_admit(replies, command->sequence, command->floor, command->op, result);
+    /* Only this request can raise the floor. If later ones had filled the window while it awaited a
+     * retry, it would be refused forever. */
+    if (rv == VXC_EBUSY && fsm->format != VXC_FORMAT_LISTS &&
+        command->sequence == replies->floor + 1) {
+        rv = 0;
+    }
+    if (command->is_ordered && fsm->format >= VXC_FORMAT_ORDER) {
+        rv = vxc_reply_window_order(replies, command->sequence, rv);
+    }
+    if (replies->floor != floor || replies->awaits_restart != awaited_restart) {
         vxc_session_replies_dirty(fsm, session);
     }
     if (is_passed_acquire(fsm, session, command) && vxc_lock_recall(fsm, command, result)) {
         return 1;
-    }
-    /* Only this request can raise the floor. If later ones had filled the window while it awaited a
-     * retry, it would be refused forever. */
-    if (rv == VXC_EBUSY && fsm->format != VXC_FORMAT_LISTS &&
-        command->sequence == session->replies.floor + 1) {
-        return 0;
     }
     return rv;
 }

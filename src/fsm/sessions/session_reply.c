@@ -210,6 +210,22 @@ int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, u
     return 0;
 }
 
+int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, int admitted)
+{
+    if (sequence == window->floor + 1) {
+        window->awaits_restart = false;
+    }
+    if (admitted != 0 && admitted != VXC_EBUSY) {
+        return admitted;
+    }
+    if (!is_above_all(window, sequence) && !VXC_PLANTED(overtaken_write_is_executed)) {
+        return VXC_ECONFLICT;
+    }
+    window->awaits_restart = admitted == VXC_EBUSY ||
+                             (window->awaits_restart && !VXC_PLANTED(cache_accepts_after_refusal));
+    return window->awaits_restart ? VXC_EBUSY : 0;
+}
+
 bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence)
 {
     return !is_above_all(window, sequence) && find(window, sequence) != NULL;
@@ -265,6 +281,9 @@ void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer 
         vxc_must(vxc_result_encode(&result, out));
         vxc_store_u32(out->data + at, (uint32_t)(out->size - at - 4));
     }
+    if (window->awaits_restart) {
+        vxc_must(vxc_buffer_put_u8(out, 1));
+    }
     if (window->capacity > SLOTS_KEPT && window->count < window->capacity / 4) {
         resize(window, window->capacity / 2);
     }
@@ -283,6 +302,10 @@ static int decode_items(struct vxc_reader *reader, uint32_t count, struct vxc_re
             return VXC_ECORRUPT;
         }
         insert(window, sequence, op, &result);
+    }
+    window->awaits_restart = vxc_reader_left(reader) > 0;
+    if (window->awaits_restart && vxc_reader_u8(reader) != 1) {
+        return VXC_ECORRUPT;
     }
     return vxc_reader_at_end(reader) ? 0 : VXC_ECORRUPT;
 }

@@ -10,6 +10,10 @@
  * Bounds: VXC_SESSION_REPLIES_MAX results and VXC_SESSION_REPLY_BYTES_MAX bytes. The size of a
  * result is known only after its command, so the last one admitted may go over; then the window is
  * full. A full window still takes the result that directly follows the floor.
+ *
+ * An ordered command is never executed after one with a higher sequence. So that its retry can
+ * still succeed, a full window that has refused it also refuses all later ordered commands, until
+ * the client restarts with the sequence that follows the floor.
  */
 #ifndef VXC_FSM_SESSIONS_SESSION_REPLY_H
 #define VXC_FSM_SESSIONS_SESSION_REPLY_H
@@ -51,6 +55,7 @@ struct vxc_reply_window {
     uint32_t capacity; /* a power of two, 0 before the first result */
     uint32_t head;     /* position of the lowest sequence */
     uint32_t count;
+    bool awaits_restart; /* an ordered command was refused */
 };
 
 void vxc_reply_window_deinit(struct vxc_reply_window *window);
@@ -61,6 +66,11 @@ void vxc_reply_window_deinit(struct vxc_reply_window *window);
  * window is full. */
 int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, uint64_t floor,
                            uint16_t op, struct vxc_result *result);
+
+/* Continues with an ordered command for which that has returned `admitted`, and returns the final
+ * decision. VXC_EBUSY: it, or an earlier one, must be retried. VXC_ECONFLICT: a later one has been
+ * executed. */
+int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, int admitted);
 
 bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence);
 
@@ -76,7 +86,7 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
 bool vxc_reply_window_is_blank(const struct vxc_reply_window *window);
 
 /* Row body: floor u64 | heard index u64 | count u32 | count × (sequence u64 | op u16 | result, u32
- * length + vxc_result_encode()). Encoding also gives back slots of a burst long past. */
+ * length + vxc_result_encode()), then u8 1 if it awaits a restart. Encoding also gives back slots of a burst long past. */
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out);
 int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *window);
 

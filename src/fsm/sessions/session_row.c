@@ -260,6 +260,9 @@ static int describe_replies(struct vxc_slice body, struct vxc_json *json)
     vxc_json_u64(json, "floor", window.floor);
     vxc_json_u64(json, "heard_index", window.heard_index);
     vxc_json_u64(json, "replies", window.count);
+    if (window.awaits_restart) {
+        vxc_json_bool(json, "awaits_restart", true);
+    }
     vxc_reply_window_deinit(&window);
     return json->code;
 }

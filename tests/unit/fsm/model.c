@@ -814,6 +814,25 @@ static struct vxc_result result_below_floor(struct model *m, const struct vxc_co
     return (struct vxc_result){.code = VXC_ESEQUENCE};
 }
 
+/* The error for a sequence above the floor that has no cached response; 0 if it is admitted. */
+static int refusal_of(const struct model *m, struct session *session, const struct vxc_command *c)
+{
+    uint64_t bytes = 0;
+    bool is_full;
+
+    for (unsigned i = 0; i < session->reply_count; i++) {
+        if (c->is_ordered && session->replies[i].sequence > c->sequence) {
+            return VXC_ECONFLICT;
+        }
+        bytes += 48 + session->replies[i].result.value.size;
+    }
+    is_full =
+        (bytes >= VXC_SESSION_REPLY_BYTES_MAX || session->reply_count >= VXC_SESSION_REPLIES_MAX) &&
+        !(m->upgraded && c->sequence == session->floor + 1);
+    session->awaits_restart |= c->is_ordered && is_full;
+    return is_full || (c->is_ordered && session->awaits_restart) ? VXC_EBUSY : 0;
+}
+
 /* 0 carry it out, 1 answered. */
 static int pass_gate(struct model *m, const struct vxc_command *c, const struct vxc_result *real,
                      struct model_result *out)
@@ -833,6 +852,9 @@ static int pass_gate(struct model *m, const struct vxc_command *c, const struct 
             out->result = result_below_floor(m, c, real->number);
             return 1;
         }
+        if (c->is_ordered && c->sequence == session->floor + 1) {
+            session->awaits_restart = false;
+        }
         if (reply != NULL) {
             out->result = reply->result;
             out->result.replayed = true;
@@ -841,6 +863,7 @@ static int pass_gate(struct model *m, const struct vxc_command *c, const struct 
             }
             return 1;
         }
+        out->result.code = refusal_of(m, session, c);
     }
     return out->result.code != 0;
 }

@@ -9,7 +9,7 @@ enum {
     ITEMS_MAX = 4096,
     STRINGS_MAX = 4096,
     SESSIONS_MAX = 64,
-    REPLIES_MAX = 4096,
+    REPLIES_MAX = 4097,
     WAITERS_MAX = 64,
     RESYNC_MAX = 16,
     MEMBERS_MAX = 64,
@@ -42,6 +42,7 @@ struct session {
     uint64_t heard_index;
     struct reply replies[REPLIES_MAX];
     unsigned reply_count;
+    bool awaits_restart;
 };
 
 struct waiter {

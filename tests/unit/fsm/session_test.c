@@ -146,6 +146,30 @@ static void a_full_window_admits_the_oldest_unanswered_request(void **state)
     assert_int_equal(add_once(h, session, LAST + 1, 2)->code, VXC_EBUSY);
 }
 
+static void an_ordered_session_awaits_its_restart_across_a_node_restart(void **state)
+{
+    enum { REFUSED = VXC_SESSION_REPLIES_MAX + 1 };
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+    struct vxc_command add = {
+        .op = VXC_OP_COUNTER_ADD, .is_ordered = true, .name = text("ordered"), .a = 1};
+
+    for (add.sequence = 1; add.sequence < REFUSED; add.sequence++) {
+        assert_int_equal(run_as(h, session, add)->code, 0);
+    }
+    harness_restart(h);
+    assert_int_equal(run_as(h, session, add)->code, VXC_EBUSY);
+    harness_restart(h);
+    add.sequence = REFUSED + 1;
+    add.floor = 100;
+    assert_int_equal(run_as(h, session, add)->code, VXC_EBUSY);
+    add.sequence = 101; /* the restart can begin with a cached response */
+    add.floor = 0;
+    assert_true(run_as(h, session, add)->replayed);
+    add.sequence = REFUSED;
+    assert_int_equal(run_as(h, session, add)->number, REFUSED);
+}
+
 static void large_results_fill_the_window_by_their_bytes(void **state)
 {
     struct harness *h = *state;
@@ -599,6 +623,7 @@ int main(void)
         test(below_the_floor_a_command_is_stale),
         test(a_full_window_is_busy_before_anything_is_done),
         test(a_full_window_admits_the_oldest_unanswered_request),
+        test(an_ordered_session_awaits_its_restart_across_a_node_restart),
         test(large_results_fill_the_window_by_their_bytes),
         test(failures_are_remembered_like_results),
         test(a_sequence_that_comes_again_for_another_operation_is_refused),

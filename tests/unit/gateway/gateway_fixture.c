@@ -533,9 +533,15 @@ uint32_t client_send(struct client *c, const struct vxc_message *m)
 
 uint32_t client_send_sequenced(struct client *c, uint64_t sequence, const struct vxc_message *m)
 {
-    assert_int_equal(
-        vxc_message_frame_sequenced(m, VXC_FRAME_REQUEST, ++c->request_id, sequence, 0, &c->out),
-        0);
+    return client_send_with_floor(c, sequence, 0, m);
+}
+
+uint32_t client_send_with_floor(struct client *c, uint64_t sequence, uint64_t floor,
+                                const struct vxc_message *m)
+{
+    assert_int_equal(vxc_message_frame_sequenced(m, VXC_FRAME_REQUEST, ++c->request_id, sequence,
+                                                 floor, &c->out),
+                     0);
     feed(c);
     return c->request_id;
 }

@@ -94,6 +94,8 @@ void client_close(struct client *c);
 uint32_t client_send(struct client *c, const struct vxc_message *m);
 uint32_t client_send_flags(struct client *c, uint8_t flags, const struct vxc_message *m);
 uint32_t client_send_sequenced(struct client *c, uint64_t sequence, const struct vxc_message *m);
+uint32_t client_send_with_floor(struct client *c, uint64_t sequence, uint64_t floor,
+                                const struct vxc_message *m);
 /* The next message that came, in *m and c->frame; false when there is none. */
 bool client_next(struct client *c, struct vxc_message *m);
 /* The next message must be of this kind and answer this request. */
