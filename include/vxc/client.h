@@ -21,7 +21,7 @@
  *     and the caller receives the original result.
  *   - A write without a session is retried only if it was never sent. Otherwise it fails with
  *     VXC_EUNKNOWN, never with another code, because it may or may not have taken effect.
- * Requests that an overloaded server rejects as busy are retried until their deadline.
+ * Requests that an overloaded server rejects as busy are retried in order until their deadline.
  *
  * Failover: the primary serves all writes and all linearizable reads. The client finds it from any
  * endpoint and learns the addresses of all members, so one endpoint is enough. If a node is no
@@ -588,8 +588,8 @@ int vxc_client_call(struct vxc_client *client, const struct vxc_request *request
 /* Sends a request asynchronously. On success, on_reply (which may be NULL) runs exactly once,
  * later, on the driving thread. On failure it never runs. Errors: VXC_EINVAL, VXC_ETOOBIG,
  * VXC_ENOMEM, VXC_ESESSION (the session was lost), VXC_EBUSY (4096 requests are in flight). A
- * client's requests take effect in submission order, unless one is retried because the server was
- * busy. */
+ * session's writes take effect in submission order or fail, and a read completes after the earlier
+ * writes. Without a session, a write that the server refuses as busy can be passed by later ones. */
 typedef void (*vxc_reply_cb)(void *data, const struct vxc_reply *reply);
 int vxc_client_submit(struct vxc_client *client, const struct vxc_request *request, void *data,
                       vxc_reply_cb on_reply);

@@ -122,11 +122,20 @@
 #define VXC_PAUSE_LEASES_MAX 12u
 /* send times that a client keeps per session timeout; a renewal loses at most one interval */
 #define VXC_CLIENT_SEND_MARKS 32u
-/* bytes of requests that a client may always have in flight, so that light ones are never held */
+/* bytes that a client may always have in flight, so that light ones are never held */
 #define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
-/* A client's writes in flight should complete within this fraction of their timeout. They then
- * survive a fourfold slowdown. */
+/* bytes in flight until a latency has been measured: one second of the slowest supported link */
+#define VXC_CLIENT_WINDOW_BYTES_FIRST (1u * VXC_MIB)
+/* ms that a client's requests may queue behind each other once they are sent: enough to keep a
+ * server busy, and short for a lock call that follows them */
+#define VXC_CLIENT_WINDOW_QUEUE_MS 50u
+/* An overloading client sends a request only with this fraction of its timeout to spare, so that
+ * a slow commit does not make the outcome unknown. */
 #define VXC_CLIENT_WINDOWS_PER_TIMEOUT 4u
+/* ms until a client resends refused requests. The delay doubles while the same request is refused
+ * first, and half of it is jitter. The maximum is small beside a timeout. */
+#define VXC_CLIENT_BUSY_RETRY_MS_MIN 5u
+#define VXC_CLIENT_BUSY_RETRY_MS_MAX 250u
 /* ms that nobody drives a client with a session until the library keeps it alive: longer than a
  * program needs between two calls, which then cost no change of threads, and much shorter than the
  * grace above */

@@ -21,6 +21,7 @@ int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **ou
     core->options = *options;
     core->random = options->random_seed | 1;
     core->next_due_ms = UINT64_MAX;
+    vxc_window_init(&core->window);
     TAILQ_INIT(&core->pending);
     TAILQ_INIT(&core->waiters.list);
     TAILQ_INIT(&core->loans);
@@ -118,10 +119,9 @@ void vxc_core_enter(struct vxc_core *core)
 
 static void leave_state(struct vxc_core *core, struct pending *p)
 {
-    core->waiting_count -= p->state == PENDING_WAITING;
+    vxc_window_leave(&core->window, p);
     if (p->state == PENDING_SENT) {
         core->sent_count--;
-        vxc_window_remove(core, p);
     } else if (p->state == PENDING_QUEUED) {
         vxc_waiters_leave(core, p);
     }
@@ -131,7 +131,7 @@ void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state 
 {
     leave_state(core, p);
     p->state = state;
-    core->waiting_count += state == PENDING_WAITING;
+    vxc_window_enter(&core->window, p);
     core->sent_count += state == PENDING_SENT;
     if (state == PENDING_QUEUED) {
         vxc_waiters_enter(core, p);
@@ -145,7 +145,7 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
 
     leave_state(core, p);
     vxc_waiters_forget(core, p);
-    TAILQ_REMOVE(&core->pending, p, link);
+    vxc_send_unlink(core, p);
     core->pending_count--;
     final.sequence = p->sequence;
     vxc_core_output_release(core, p);
@@ -187,92 +187,6 @@ void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, c
     vxc_core_fail(core, p, unknown.code, unknown.text);
 }
 
-static void retry_write_later(struct vxc_core *core, struct pending *p, uint64_t now_ms)
-{
-    p->retry_ms = now_ms + BUSY_RETRY_MS_MAX;
-    vxc_core_note_due(core, p->retry_ms);
-}
-
-static uint64_t floor_now(const struct vxc_core *core)
-{
-    const struct pending *p = TAILQ_FIRST(&core->waiters.list);
-    const uint64_t oldest =
-        p != NULL && (!core->has_shared_locks || VXC_PLANTED(waiter_holds_floor))
-            ? p->sequence
-            : core->session.next_sequence;
-
-    TAILQ_FOREACH(p, &core->pending, link)
-    {
-        if (p->sequence != 0) {
-            return vxc_min_u64(p->sequence, oldest) - 1;
-        }
-    }
-    return oldest - 1;
-}
-
-static int write_frame(struct vxc_core *core, struct pending *p, uint64_t now_ms)
-{
-    int rv;
-
-    if (core->sent_count == 0) {
-        core->asked_ms = now_ms;
-    }
-    /* A release without sites would ignore the staleness limit, so it gets a linearizable read. */
-    p->flags = p->stale && (core->max_staleness_ms == 0 || core->reported_epoch != 0)
-                   ? VXC_FRAME_REQUEST | VXC_FRAME_STALE
-                   : VXC_FRAME_REQUEST;
-    p->request_id = vxc_core_next_id(core);
-    rv = vxc_core_output_add(core, p, floor_now(core));
-    if (rv == 0) {
-        vxc_core_move(core, p, PENDING_SENT);
-        vxc_window_add(core, p, now_ms);
-    }
-    return rv;
-}
-
-/* To a server that is being left nothing is written any more. */
-static bool may_write(const struct vxc_core *core)
-{
-    return core->state == VXC_CORE_READY && !core->leaving;
-}
-
-void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms)
-{
-    struct pending *p, *next;
-
-    if (!may_write(core)) {
-        return;
-    }
-    for (p = TAILQ_FIRST(&core->pending); p != NULL && core->waiting_count > 0; p = next) {
-        next = TAILQ_NEXT(p, link);
-        if (p->state != PENDING_WAITING || p->retry_ms > now_ms) {
-            continue;
-        }
-        if (vxc_window_hold(core, now_ms)) {
-            return;
-        }
-        const int rv = write_frame(core, p, now_ms);
-        if (rv != 0 && p->internal) {
-            retry_write_later(core, p, now_ms);
-        } else if (rv != 0) {
-            vxc_core_fail_attempt(core, p, rv, vxc_strerror(rv));
-        }
-    }
-    core->window.is_holding = false;
-}
-
-/* If the resume fails, the server rejects these requests, because the connection has no session.
- * Any other request would take effect regardless, so it waits, and all later ones wait for it. */
-void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms)
-{
-    struct pending *p = TAILQ_FIRST(&core->pending);
-
-    while (p != NULL && p->sequence != 0 && p->state == PENDING_WAITING && p->retry_ms <= now_ms &&
-           !vxc_window_hold(core, now_ms) && write_frame(core, p, now_ms) == 0) {
-        p = TAILQ_NEXT(p, link);
-    }
-}
-
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
 {
     core->state = VXC_CORE_READY;
@@ -282,7 +196,7 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
     if (core->server.node_id != core->silent_node) {
         core->silent_count = 0;
     }
-    vxc_core_write_waiting(core, now_ms);
+    vxc_send_waiting(core, now_ms);
     vxc_core_ask_members(core, now_ms);
     vxc_core_notice(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
 }
@@ -299,14 +213,10 @@ static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_m
 {
     vxc_core_note_release(core, p);
     p->order = core->next_order++;
-    TAILQ_INSERT_TAIL(&core->pending, p, link);
     core->pending_count++;
-    core->waiting_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    if (may_write(core) && !core->window.is_holding && !vxc_window_hold(core, now_ms) &&
-        write_frame(core, p, now_ms) != 0) { /* out of memory */
-        retry_write_later(core, p, now_ms);
-    }
+    vxc_window_enter(&core->window, p);
+    vxc_send_append(core, p, now_ms);
 }
 
 static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
@@ -364,7 +274,7 @@ static void reconsider_node(struct vxc_core *core, const struct pending *p, uint
     if (!p->any_node) {
         core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
     }
-    if (!may_write(core)) {
+    if (!vxc_core_may_write(core)) {
         return;
     }
     if (core->provisional && !p->any_node) {
@@ -409,6 +319,8 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
         return rv;
     }
     p->read = read;
+    p->on_data = p->kind == VXC_KIND_TRANSACTION || p->kind == VXC_KIND_FENCED_WRITE ||
+                 vxc_op_is_on_data(vxc_message_op(p->kind));
     p->any_node = stale || request->operation == VXC_CALL_STATUS ||
                   request->operation == VXC_CALL_SITE_FAILOVER;
     p->stale = stale;
@@ -512,11 +424,11 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         p->ever_sent = p->ever_sent || p->end_offset <= sent_end;
         if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
             vxc_core_move(core, p, PENDING_WAITING);
-            p->retry_ms = 0;
         } else {
             vxc_core_fail(core, p, VXC_EUNKNOWN, text);
         }
     }
+    vxc_send_restart(core);
     if (was_ready || !core->searching) { /* a step of the search is no news */
         vxc_core_notice(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
     }
@@ -557,7 +469,7 @@ bool vxc_core_may_leave(const struct vxc_core *core)
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (p->state == PENDING_SENT && !p->read && p->sequence == 0 &&
+        if (p->state == PENDING_SENT && !p->read && !vxc_core_is_of_session(p) &&
             p->end_offset <= core->sent_bytes) {
             return false;
         }

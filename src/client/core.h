@@ -8,9 +8,10 @@
  *       └────── on_disconnected ─┴──────────────────────────────────────────────────────┘
  *
  * Requests stand in one list in the order of their submission, which is the order of their
- * sequences. In READY they are written to the output as they come. After a break those that may be
- * asked again wait, and are written again, in order, when READY is reached once more. The floor
- * sent with each sequenced request is one less than the oldest sequence without an answer.
+ * sequences. In READY they are written to the output in that order, as far as the window allows
+ * (core_send.c). After a disconnect, those that can be retried wait, and are written again when
+ * READY is reached once more. The floor sent with each sequenced request is at most one less than
+ * the oldest sequence without an answer.
  *
  * A server that is not the primary is left, for the one that it names if it names one. That happens
  * at its hello_reply when there is something that only a primary can do, else at its first refusal.

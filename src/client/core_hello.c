@@ -11,6 +11,7 @@
 #define FEATURE_RESUME       512u  /* that request is a resume */
 #define FEATURE_SHARED_LOCKS 1024u /* the floor may pass a queued acquire */
 #define FEATURE_CLOSING      2048u /* announce a deliberate close */
+#define FEATURE_ORDER        4096u /* keep the session's writes in order */
 
 static uint64_t unreachable_term(const struct vxc_core *core)
 {
@@ -27,7 +28,8 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
     hello.hello.features |= FEATURE_RENEWALS | FEATURE_CLOSING | FEATURE_SHARED_LOCKS |
-                            FEATURE_CLUSTER_ID | (core->session.wanted ? FEATURE_SESSION : 0) |
+                            FEATURE_ORDER | FEATURE_CLUSTER_ID |
+                            (core->session.wanted ? FEATURE_SESSION : 0) |
                             (core->session.id != 0 ? FEATURE_RESUME : 0);
     if (core->probing) {
         hello.hello.features |= FEATURE_PROBE;
@@ -58,6 +60,12 @@ static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
     return server;
 }
 
+static void note_features(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
+{
+    core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
+    core->has_order = (h->features & FEATURE_ORDER) != 0;
+}
+
 /* Nothing that the node says is used unless this succeeds. */
 static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
                        struct vxc_error *err)
@@ -76,7 +84,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
     }
     core->server = server;
     core->reported_epoch = h->epoch;
-    core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
+    note_features(core, h);
     vxc_core_note_primary(core, h->primary ? vxc_slice(NULL, 0) : h->primary_address);
     return 0;
 }
@@ -184,7 +192,7 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
 {
     int rv;
 
-    core->has_shared_locks = (m->hello_reply.features & FEATURE_SHARED_LOCKS) != 0;
+    note_features(core, &m->hello_reply);
     if (core->state != VXC_CORE_READY || core->leaving) {
         return 0; /* a hello reply will follow */
     }

@@ -42,24 +42,11 @@ static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
     return NULL;
 }
 
-static void ask_again_later(struct vxc_core *core, struct pending *p, uint64_t now_ms)
-{
-    uint32_t delay_ms = BUSY_RETRY_MS_MIN << (p->busy_count < 6 ? p->busy_count : 6);
-
-    delay_ms = delay_ms < BUSY_RETRY_MS_MAX ? delay_ms : BUSY_RETRY_MS_MAX;
-    delay_ms = delay_ms / 2 + vxc_core_random(core) % (delay_ms / 2 + 1);
-    p->busy_count = p->busy_count < UINT8_MAX ? p->busy_count + 1 : UINT8_MAX;
-    vxc_core_move(core, p, PENDING_WAITING);
-    p->retry_ms = now_ms + delay_ms;
-    vxc_core_note_due(core, p->retry_ms);
-}
-
 /* Refused, hence not carried out: it is asked again at the primary. */
 static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_slice named,
                           uint64_t now_ms)
 {
-    vxc_core_move(core, p, PENDING_WAITING);
-    p->retry_ms = 0;
+    vxc_send_retry(core, p, now_ms);
     core->was_displaced = core->was_displaced || p->stale;
     p->too_stale = p->stale && core->max_staleness_ms != 0;
     vxc_core_note_primary(core, named);
@@ -80,11 +67,20 @@ static bool is_known_elsewhere(const struct vxc_core *core, const struct pending
     return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
 }
 
-/* What "busy" means to a change of the membership is for its caller to read. */
-static bool is_to_be_repeated(const struct pending *p, const struct vxc_reply *reply)
+/* "Busy" is also the result of a membership change, and of destroying a lock that is in use. A
+ * session caches that result, so it is final if the retry at the front of the list gets it too. */
+static bool is_refused(const struct vxc_core *core, const struct pending *p, int code)
 {
-    return (reply->code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind)) ||
-           (p->internal && vxc_is_lack(reply->code));
+    return code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind) &&
+           !(p->kind == VXC_KIND_LOCK_DESTROY && p->sequence != 0 && p->backoffs > 0 &&
+             p == TAILQ_FIRST(&core->pending));
+}
+
+/* No caller would repeat a cancel that the server has rejected, so the core does. Its sequence
+ * number would block all later requests meanwhile, and it is idempotent without one. */
+static bool is_rejected_cancel(const struct pending *p, int code)
+{
+    return p->internal && (vxc_is_lack(code) || (code == VXC_ECONFLICT && p->sequence != 0));
 }
 
 /* True for the results that all attempts of a write share, because the state machine or the
@@ -116,7 +112,7 @@ static void complete(struct vxc_core *core, struct pending *p, const struct vxc_
 {
     if (p->lock != NULL && reply->code == 0 && reply->found && vxc_core_is_in_doubt(core, now_ms)) {
         p->ever_sent = true;
-        ask_again_later(core, p, now_ms);
+        vxc_send_retry(core, p, now_ms);
         return;
     }
     vxc_core_move(core, p, PENDING_WAITING); /* no attempt is in flight */
@@ -153,7 +149,6 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     if (p == NULL) {
         return; /* its caller gave up waiting */
     }
-    vxc_window_measure(core, p, now_ms);
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == VXC_ESEQUENCE && p->was_queued) {
         /* The floor has passed it, and it neither waits nor holds the lock. */
@@ -172,20 +167,26 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
                            !vxc_message_has(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
                        now_ms);
     if (reply.code == 0) {
+        vxc_window_on_response(&core->window, p, frame->size, now_ms);
+        vxc_send_fail_overtaken(core, p);
         note_seen(&core->session, p, reply.index);
         core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
     }
-    if (is_to_be_repeated(p, &reply)) {
-        if (reply.code == VXC_EBUSY) {
+    if (is_refused(core, p, reply.code)) {
+        if (!core->send.is_stopped) { /* the first refusal has the cause */
             (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
         }
-        ask_again_later(core, p, now_ms);
+        vxc_send_retry(core, p, now_ms);
+    } else if (p->read && core->send.discards_reads && reply.code != VXC_ENOTPRIMARY) {
+        vxc_send_retry(core, p, now_ms);
+    } else if (is_rejected_cancel(p, reply.code)) {
+        p->sequence = 0;
+        vxc_send_retry(core, p, now_ms);
     } else if (is_known_elsewhere(core, p, &reply)) {
         p->ever_sent = true;
-        ask_again_later(core, p, now_ms);
+        vxc_send_retry(core, p, now_ms);
     } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_appeal(core)) {
-        vxc_core_move(core, p, PENDING_WAITING);
-        p->retry_ms = 0;
+        vxc_send_retry(core, p, now_ms);
         vxc_core_start_leaving(core, now_ms);
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
         ask_elsewhere(core, p, named_primary(m), now_ms);

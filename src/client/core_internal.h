@@ -12,18 +12,16 @@
 
 #include <sys/queue.h>
 
-#define BUSY_RETRY_MS_MIN 5u
-#define BUSY_RETRY_MS_MAX 250u
-#define SECRET_SIZE_MAX   64u
-#define ADDRESS_SIZE_MAX  300u
-#define FEATURE_MEMBERS   4u    /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING   8u    /* in hello: see vxc_core_must_park() */
-#define FEATURE_PROBE     16u   /* in hello: it only checks the cluster id */
-#define FEATURE_RENEWALS  64u   /* in hello: send unrequested renewals and fragments */
-#define WAITER_BUCKETS    1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
+#define SECRET_SIZE_MAX  64u
+#define ADDRESS_SIZE_MAX 300u
+#define FEATURE_MEMBERS  4u    /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING  8u    /* in hello: see vxc_core_must_park() */
+#define FEATURE_PROBE    16u   /* in hello: it only checks the cluster id */
+#define FEATURE_RENEWALS 64u   /* in hello: send unrequested renewals and fragments */
+#define WAITER_BUCKETS   1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
 
 enum pending_state {
-    PENDING_WAITING, /* to be written when READY and not before retry_ms */
+    PENDING_WAITING, /* in the send queue */
     PENDING_SENT,    /* written on this connection */
     PENDING_QUEUED,  /* an acquire that was told `queued`; its outcome comes as an event */
 };
@@ -46,6 +44,7 @@ struct pending {
     uint16_t kind;
     enum pending_state state;
     bool read;
+    bool on_data;          /* of a map, set, multimap or counter, or a transaction */
     bool any_node;         /* a backup can answer it too */
     bool stale;            /* a read with VXC_REQUEST_STALE … */
     bool too_stale;        /* … that a node has rejected because of the staleness limit */
@@ -54,11 +53,11 @@ struct pending {
     bool was_queued;       /* an acquire that has been PENDING_QUEUED */
     bool can_time_out;     /* an acquire with a limited wait that has not been canceled */
     uint8_t flags;         /* of its frame */
-    uint8_t busy_count;    /* answers "busy" so far */
+    bool was_refused;      /* a response has put it back into the send queue */
+    uint8_t backoffs;      /* that it has started */
     uint32_t request_id;   /* on this connection, while SENT or QUEUED */
     uint64_t sequence;     /* 0 = not sequenced */
     uint64_t end_offset;   /* of its frame within all that this connection sends */
-    uint64_t retry_ms;     /* WAITING: not before */
     uint64_t deadline_ms;  /* UINT64_MAX = none */
     uint32_t timeout_ms;   /* from its submission to the deadline */
     uint64_t written_ms;   /* SENT: since when, */
@@ -88,7 +87,13 @@ static inline bool vxc_core_may_have_executed(const struct pending *p)
 /* Whether a second attempt of this write cannot take effect a second time. */
 static inline bool vxc_core_is_idempotent(const struct pending *p)
 {
-    return p->sequence != 0 || p->kind == VXC_KIND_SESSION_CLOSE;
+    return p->sequence != 0 || p->internal || p->kind == VXC_KIND_SESSION_CLOSE;
+}
+
+/* Whether the request must not be sent in any other session than the current one. */
+static inline bool vxc_core_is_of_session(const struct pending *p)
+{
+    return p->sequence != 0 || p->internal;
 }
 
 /* Bytes of a caller's that stand in the output, to be sent from where they lie. */
@@ -132,6 +137,7 @@ struct core_session {
     uint32_t told_grace_ms;  /* what the server was told last … */
     uint32_t grace_id;       /* … by this request, whose answer has not come; 0 = none */
     uint64_t next_sequence;
+    uint64_t floor; /* in the latest sequenced request */
     struct vxc_buffer name;
     uint64_t seen_index;     /* replies prove that all events up to it came */
     uint64_t event_index;    /* of the newest watch event, … */
@@ -159,12 +165,28 @@ struct core_renewals {
     struct clock_pair best;
 };
 
+/* The size of a set of requests. */
+struct load {
+    uint64_t bytes;    /* of their frames */
+    size_t data_reads; /* among them */
+    size_t writes;
+};
+
 struct core_window {
-    uint64_t bytes;                      /* of the requests in PENDING_SENT */
-    uint64_t bytes_max;                  /* 0 = no limit */
-    uint64_t latency_ms, latency_ms_min; /* of the latest write, and the fastest */
-    bool is_holding;                     /* requests wait for the window, */
-    uint64_t held_ms;                    /* and have since then */
+    struct load sent, waiting;          /* the requests in these states */
+    uint64_t read_bytes, write_bytes;   /* the expected size of a response */
+    size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
+    uint64_t bytes_max;                 /* of the requests in flight and their responses */
+    uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */
+    uint64_t late_since_ms;             /* since when requests leave the queue late; 0 = not */
+    struct load answered;               /* since then */
+};
+
+struct core_send {
+    struct pending *next; /* where sending continues; NULL = at the end of the list */
+    uint64_t retry_ms;    /* when it returns to the front; 0 = no request awaits a retry */
+    bool is_stopped;      /* until then, and until all requests in flight are answered */
+    bool discards_reads;  /* a write was refused, and the reads in flight follow it */
 };
 
 struct core_waiters {
@@ -196,6 +218,7 @@ struct vxc_core {
     struct vxc_server server;
     uint64_t reported_epoch; /* by the server; 0 = a release without sites */
     bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
+    bool has_order;          /* the server keeps the session's writes in order */
     bool has_report;         /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
     char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
@@ -205,8 +228,9 @@ struct vxc_core {
     struct pending_list pending; /* all other requests, in order */
     uint64_t next_order;
     size_t pending_count; /* including the waiters */
-    size_t waiting_count; /* of them, those in PENDING_WAITING … */
-    size_t sent_count;    /* … and in PENDING_SENT */
+    size_t sent_count;    /* of them, those in PENDING_SENT */
+    struct core_send send;
+    struct core_window window;
     struct vxc_buffer in;
     struct vxc_buffer out;  /* own bytes to be sent */
     size_t out_sent;        /* of them, those that were */
@@ -215,7 +239,7 @@ struct vxc_core {
     uint64_t lent_bytes;    /* of all loans of this connection */
     uint64_t sent_bytes;    /* of this connection, own and lent */
     bool out_torn;          /* no memory to keep lent bytes: the connection is of no use */
-    uint64_t next_due_ms;   /* no deadline or retry of a request is earlier */
+    uint64_t next_due_ms;   /* no deadline of a request is earlier */
     uint64_t sent_ms;       /* when something was last sent, and received */
     uint64_t heard_ms;
     uint64_t life_ms;  /* when the request that last renewed the lease was sent, … */
@@ -236,7 +260,6 @@ struct vxc_core {
 
     /* of this connection */
     struct core_renewals renewals;
-    struct core_window window;
     struct vxc_buffer fragments; /* of an incomplete frame */
     bool waives_grace;           /* the server has promised that its close starts no grace period */
     uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
@@ -259,6 +282,12 @@ struct vxc_core {
     size_t held_replies, held_bytes; /* bytes: of the notices */
 };
 
+/* Nothing is sent to a server that is being left. */
+static inline bool vxc_core_may_write(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && !core->leaving;
+}
+
 /* core.c */
 uint32_t vxc_core_random(struct vxc_core *core);
 uint32_t vxc_core_next_id(struct vxc_core *core);
@@ -271,13 +300,9 @@ void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, c
 struct pending *vxc_core_new_internal(const struct vxc_request *request);
 /* Queues it, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later request. */
 void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
-/* Writes the waiting requests that may go now, in order. */
-void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 /* Moves a request into another state; nothing else does. */
 void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
-/* Writes the sequenced requests at the front of the list, behind a resume. */
-void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms);
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Sends nothing more to this server, and drops the connection once it owes no answer. */
 void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
@@ -321,6 +346,8 @@ int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor
 void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 
 /* core_time.c */
+/* Fails a request that has reached its deadline, or that is shed from the send queue. */
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
 
@@ -354,16 +381,41 @@ int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewa
 int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
                          struct vxc_error *err);
 
+/* core_send.c */
+/* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
+void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+/* Takes a request off the list. */
+void vxc_send_unlink(struct vxc_core *core, struct pending *p);
+/* Sends the waiting requests that may go now, in order. */
+void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms);
+/* When that is due; UINT64_MAX if it is not. */
+uint64_t vxc_send_due_ms(const struct vxc_core *core);
+/* Sends the sequenced requests at the front of the list, behind a resume. */
+void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms);
+/* Puts a request back into the queue, to be resent after the backoff. */
+void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+/* Fails the refused writes that this successful one has overtaken on a server without order. */
+void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write);
+/* Starts again at the front without a backoff, because no earlier attempt can be answered. */
+void vxc_send_restart(struct vxc_core *core);
+
 /* core_window.c */
-/* A request enters or leaves PENDING_SENT. */
-void vxc_window_add(struct vxc_core *core, struct pending *p, uint64_t now_ms);
-void vxc_window_remove(struct vxc_core *core, const struct pending *p);
-/* Resizes the window when a request is answered or times out. */
-void vxc_window_measure(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
-/* True if the window is full. It then holds all requests until none is waiting. */
-bool vxc_window_hold(struct vxc_core *core, uint64_t now_ms);
-/* True for a held write that would probably time out if it were sent now. */
-bool vxc_window_is_too_late(const struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+void vxc_window_init(struct core_window *window);
+/* A request enters or leaves its state. */
+void vxc_window_enter(struct core_window *window, const struct pending *p);
+void vxc_window_leave(struct core_window *window, const struct pending *p);
+/* The bytes in flight, including the expected responses. */
+uint64_t vxc_window_bytes(const struct core_window *window);
+/* Whether this request, the next one, must wait for a response. */
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p);
+/* Whether the next write may carry a higher floor than those in flight. */
+bool vxc_window_may_raise_floor(const struct vxc_core *core);
+/* Resizes the window after a successful response of this many bytes, or after a timeout. */
+void vxc_window_on_response(struct core_window *window, const struct pending *p, uint64_t size,
+                            uint64_t now_ms);
+void vxc_window_on_timeout(struct core_window *window, const struct pending *p, uint64_t now_ms);
+/* Whether the request, which is about to be sent, should fail instead. */
+bool vxc_window_sheds(struct core_window *window, const struct pending *p, uint64_t now_ms);
 
 /* core_waiter.c */
 /* A request enters or leaves PENDING_QUEUED, or completes. */

@@ -63,7 +63,7 @@ void vxc_core_give_up_acquires(struct vxc_core *core)
 
 bool vxc_core_is_canceling(const struct vxc_core *core)
 {
-    return core->window.is_holding && core->waiters.count > 0;
+    return vxc_core_may_write(core) && core->send.next != NULL && core->waiters.count > 0;
 }
 
 /* ---- releases ---- */
@@ -167,7 +167,7 @@ static void mark_pending(struct pending_list *list, const struct pending *p,
     }
     TAILQ_FOREACH(acquire, list, link)
     {
-        if (acquire->order > p->order && p->busy_count == 0) {
+        if (acquire->order > p->order && !p->was_refused) {
             return; /* the rest were applied after it */
         }
         if (acquire->lock != NULL && releases(m, acquire->lock)) {

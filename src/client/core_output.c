@@ -33,7 +33,6 @@ void vxc_core_output_clear(struct vxc_core *core)
     core->out_offset = core->lent_bytes = core->sent_bytes = core->mark_end = 0;
     core->out_torn = false;
     core->renewals = (struct core_renewals){0};
-    core->window = (struct core_window){.bytes = core->window.bytes};
 }
 
 /* ---- adding ---- */

@@ -154,7 +154,7 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
     rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_id, &core->out);
     /* Only on a new connection, which cannot have another session, and for our own session. */
     if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
-        vxc_core_write_sequenced(core, now_ms);
+        vxc_send_sequenced(core, now_ms);
     }
     return rv;
 }
@@ -178,6 +178,7 @@ static void recall_pipelined(struct vxc_core *core)
             vxc_core_move(core, p, PENDING_WAITING);
         }
     }
+    vxc_send_restart(core);
 }
 
 /* ---- its end ---- */
@@ -213,7 +214,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
     vxc_waiters_recall(core, UINT64_MAX);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        if (p->sequence == 0) {
+        if (!vxc_core_is_of_session(p)) {
             continue;
         }
         if (vxc_core_may_have_executed(p)) {
@@ -357,10 +358,9 @@ static void abandon_sequenced(struct vxc_core *core)
     vxc_waiters_recall(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (p->sequence != 0) {
+        if (vxc_core_is_of_session(p)) {
             vxc_core_unprepare_lock(p);
             p->deadline_ms = 0;
-            p->retry_ms = UINT64_MAX;
             vxc_core_note_due(core, 0);
         }
     }
@@ -382,8 +382,7 @@ void vxc_core_forget_session(struct vxc_core *core)
     TAILQ_INIT(&core->session.locks);
     core->session_id = 0;
     if (core->state == VXC_CORE_SESSION) {
-        core->state = VXC_CORE_READY; /* a late answer is one to nobody */
-        core->next_due_ms = 0;        /* what waited for the session goes at the next tick */
+        core->state = VXC_CORE_READY; /* a late response is ignored */
     }
 }
 

@@ -1,4 +1,4 @@
-/* Time: deadlines and retries of requests, pings, and when a silent server is given up.
+/* Time: deadlines of requests, pings, and when a silent server is given up.
  *
  * A server that is nobody's only hope is given up soon: it is pinged as soon as a request has
  * waited for VXC_CLIENT_ASK_MS in silence, and left VXC_CLIENT_SILENCE_MS after the ping. One that
@@ -169,9 +169,11 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
 
 /* ---- requests ---- */
 
-static void fail_overdue(struct vxc_core *core, struct pending *p)
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
 {
     const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
+    const bool is_held = vxc_core_may_write(core) && p->deadline_ms != 0 &&
+                         !vxc_core_may_have_executed(p); /* 0: its session was abandoned */
     struct vxc_error obstacle = {0}, failure = {0};
     const bool is_explained = vxc_core_explain_wait(core, &obstacle);
     const char *cause = is_explained ? obstacle.text : core->trouble;
@@ -183,17 +185,17 @@ static void fail_overdue(struct vxc_core *core, struct pending *p)
                             core->max_staleness_ms,
                             is_explained ? cause : "no primary is reachable");
         vxc_core_fail(core, p, failure.code, failure.text);
-    } else if (core->window.is_holding && !vxc_core_may_have_executed(p)) {
-        vxc_core_fail(core, p, VXC_EBUSY,
-                      "the request was not sent: this client writes faster than the cluster "
-                      "completes its writes; reduce the rate");
-    } else if (unasked && (core->searching || is_explained)) {
+    } else if (unasked && (core->searching || is_explained) && !is_held) {
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
                       is_explained ? cause : "the cluster has no primary");
-    } else if (p->busy_count > 0 && !vxc_core_may_have_executed(p)) {
+    } else if ((p->was_refused || core->send.is_stopped) && !vxc_core_may_have_executed(p)) {
         vxc_core_fail(core, p, VXC_EBUSY,
                       core->busy_text[0] != '\0' ? core->busy_text
                                                  : "the server is busy; retry later");
+    } else if (is_held) {
+        vxc_core_fail(core, p, VXC_EBUSY,
+                      "the request was not sent, because earlier ones were still in flight: the "
+                      "cluster is slow, or this client writes faster than it; reduce the rate");
     } else {
         (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
                             unasked || p->read ? "" : "; the write may still take effect",
@@ -215,27 +217,23 @@ void vxc_core_hurry(struct vxc_core *core, uint64_t now_ms)
     vxc_core_give_up_session(core, VXC_ECLOSED, core->trouble);
 }
 
-/* Ends the overdue, writes what waited long enough, and finds the next moment of either. */
-static void serve_requests(struct vxc_core *core, uint64_t now_ms)
+/* Fails the overdue requests, and finds the next deadline. */
+static void expire_requests(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending *p, *next;
 
     vxc_waiters_recall(core, now_ms);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        if (p->deadline_ms <= now_ms || vxc_window_is_too_late(core, p, now_ms)) {
-            vxc_window_measure(core, p, now_ms);
-            fail_overdue(core, p);
+        if (p->deadline_ms <= now_ms) {
+            vxc_window_on_timeout(&core->window, p, now_ms);
+            vxc_core_fail_overdue(core, p);
         }
     }
-    vxc_core_write_waiting(core, now_ms);
     core->next_due_ms = core->waiters.due_ms;
     TAILQ_FOREACH(p, &core->pending, link)
     {
         vxc_core_note_due(core, p->deadline_ms);
-        if (p->state == PENDING_WAITING && p->retry_ms > now_ms) {
-            vxc_core_note_due(core, p->retry_ms);
-        }
     }
 }
 
@@ -244,8 +242,9 @@ static void serve_requests(struct vxc_core *core, uint64_t now_ms)
 int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     if (core->next_due_ms <= now_ms) {
-        serve_requests(core, now_ms);
+        expire_requests(core, now_ms);
     }
+    vxc_send_waiting(core, now_ms);
     vxc_core_doubt_session(core, now_ms);
     if (core->state == VXC_CORE_DOWN) {
         return 0;
@@ -287,7 +286,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core)
     if (core->out_torn) {
         return 0;
     }
-    due = vxc_min_u64(due, keepalive_due_ms(core));
+    due = vxc_min_u64(due, vxc_min_u64(keepalive_due_ms(core), vxc_send_due_ms(core)));
     if (core->state != VXC_CORE_READY) {
         return vxc_min_u64(due, silent_ms(core));
     }

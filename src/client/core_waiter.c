@@ -12,7 +12,7 @@ void vxc_waiters_enter(struct vxc_core *core, struct pending *p)
     while (before != NULL && before->order > p->order) {
         before = TAILQ_PREV(before, pending_list, link);
     }
-    TAILQ_REMOVE(&core->pending, p, link);
+    vxc_send_unlink(core, p);
     if (before != NULL) {
         TAILQ_INSERT_AFTER(&w->list, before, p, link);
     } else {
@@ -63,7 +63,6 @@ void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max)
         before = TAILQ_PREV(p, pending_list, link);
         if (p->deadline_ms <= deadline_ms_max) {
             p->ever_sent = true;
-            p->retry_ms = 0;
             vxc_core_move(core, p, PENDING_WAITING);
         } else {
             w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);

@@ -1,90 +1,189 @@
-/* The send window, which keeps an overloading client's writes from all timing out.
+/* The send window: how much a client has in flight, and what it sheds when it is overloaded.
  *
- * The server pauses such a client. If every write were sent, the queue in the sockets would soon be
- * longer than the timeout. So once responses are slow, the bytes in flight are limited to what
- * completes in a part of the timeout. Later requests are held in order, and a held write that can
- * no longer complete in time fails without being sent.
+ * Sent requests cannot be withdrawn or passed. So the window admits only what the link and the
+ * server complete within two round trips and VXC_CLIENT_WINDOW_QUEUE_MS. It counts requests and
+ * their expected responses, and is resized with each response. It outlives the connection, because
+ * a backlog that was sent all at once would time out as a whole.
  *
- * The number of requests is limited too. The cancels of many queued acquires would otherwise
- * overflow the server's response cache, and their unordered retries would complete one at a time.
+ * The responses to sequenced writes must also fit into the session's response cache.
+ *
+ * Under lasting overload, each request would reach the front of the queue just before its deadline,
+ * and then time out with an unknown outcome. So late requests fail unsent while the measured
+ * throughput shows that the queue is too long. A burst that can finish in time loses nothing.
  */
 #include "client/core_internal.h"
 
 #include "base/order.h"
 #include "base/planted.h"
 
-static bool is_data_write(const struct pending *p)
-{
-    return !p->read &&
-           (p->kind == VXC_KIND_TRANSACTION || vxc_op_is_on_data(vxc_message_op(p->kind)));
-}
+/* bytes by which a cached response can weigh more than its frame */
+enum { RESPONSE_OVERHEAD = 32 };
+
+/* ---- accounting ---- */
 
 static uint64_t size_of(const struct pending *p)
 {
     return VXC_FRAME_HEADER_SIZE + p->payload_size + p->lent.size;
 }
 
-void vxc_window_add(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+static void add(struct load *load, const struct pending *p)
 {
-    core->window.bytes += size_of(p);
-    p->window_bytes = core->window.bytes;
-    p->written_ms = now_ms;
+    load->bytes += size_of(p);
+    load->data_reads += p->read && p->on_data;
+    load->writes += !p->read;
 }
 
-void vxc_window_remove(struct vxc_core *core, const struct pending *p)
+static void subtract(struct load *load, const struct pending *p)
 {
-    struct core_window *w = &core->window;
-
-    w->bytes -= size_of(p);
-    if (w->is_holding) {
-        vxc_core_note_due(core, 0);
-    } else if (w->bytes == 0) {
-        w->bytes_max = 0;
-    }
+    load->bytes -= size_of(p);
+    load->data_reads -= p->read && p->on_data;
+    load->writes -= !p->read;
 }
 
-void vxc_window_measure(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+static uint64_t weight_of(const struct core_window *w, const struct load *load)
 {
-    struct core_window *w = &core->window;
+    return load->bytes + load->data_reads * w->read_bytes + load->writes * w->write_bytes;
+}
 
-    if (p->state != PENDING_SENT || !is_data_write(p) || VXC_PLANTED(window_unlimited)) {
-        return;
-    }
-    w->latency_ms = now_ms > p->written_ms ? now_ms - p->written_ms : 1;
-    if (w->latency_ms_min == 0 || w->latency_ms < w->latency_ms_min) {
-        w->latency_ms_min = w->latency_ms;
-    }
-    /* A smaller window would not shorten the round trip of a distant server. */
-    const uint64_t target_ms = vxc_max_u64(p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT,
-                                           vxc_min_u64(2 * w->latency_ms_min, p->timeout_ms / 2));
+void vxc_window_init(struct core_window *w)
+{
+    *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
+}
 
-    if (w->is_holding || w->latency_ms > target_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT) {
-        w->bytes_max =
-            vxc_max_u64(p->window_bytes * target_ms / w->latency_ms, VXC_CLIENT_WINDOW_BYTES_MIN);
-    } else {
-        w->bytes_max = 0;
+void vxc_window_enter(struct core_window *w, const struct pending *p)
+{
+    if (p->state != PENDING_QUEUED) {
+        add(p->state == PENDING_SENT ? &w->sent : &w->waiting, p);
     }
 }
 
-bool vxc_window_hold(struct vxc_core *core, uint64_t now_ms)
+void vxc_window_leave(struct core_window *w, const struct pending *p)
 {
-    struct core_window *w = &core->window;
-    const bool is_full = (w->bytes_max != 0 && w->bytes >= w->bytes_max) ||
-                         core->sent_count >= VXC_CLIENT_PENDING_MAX;
-
-    if (is_full && !w->is_holding) {
-        w->is_holding = true;
-        w->held_ms = now_ms;
+    if (p->state != PENDING_QUEUED) {
+        subtract(p->state == PENDING_SENT ? &w->sent : &w->waiting, p);
     }
-    return is_full;
 }
 
-bool vxc_window_is_too_late(const struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+uint64_t vxc_window_bytes(const struct core_window *w)
+{
+    return weight_of(w, &w->sent);
+}
+
+/* ---- the limits ---- */
+
+/* A server without order would accept a write whose higher floor frees the cache, directly after it
+ * has refused an earlier one. With equal floors, a full cache refuses all that follow. */
+bool vxc_window_may_raise_floor(const struct vxc_core *core)
+{
+    return core->has_order || core->window.sent.writes == 0 || VXC_PLANTED(floor_raised_in_flight);
+}
+
+static bool fills_cache(const struct vxc_core *core)
 {
     const struct core_window *w = &core->window;
-    const uint64_t margin_ms = p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT;
+    const uint64_t count =
+        vxc_window_may_raise_floor(core) ? w->sent.writes : w->writes_since_floor;
 
-    return w->is_holding && now_ms >= w->held_ms + margin_ms && !vxc_core_may_have_executed(p) &&
-           is_data_write(p) &&
-           now_ms + vxc_min_u64(w->latency_ms, p->timeout_ms / 2) + margin_ms > p->deadline_ms;
+    return count >= VXC_SESSION_REPLIES_MAX ||
+           count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
+}
+
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
+{
+    /* Closing has no sequence number, so it would pass a write that the server refuses. */
+    if (core->sent_count >= VXC_CLIENT_PENDING_MAX ||
+        (p->kind == VXC_KIND_SESSION_CLOSE && core->window.sent.writes > 0 &&
+         !VXC_PLANTED(close_passes_writes))) {
+        return true;
+    }
+    return !VXC_PLANTED(window_unlimited) &&
+           (vxc_window_bytes(&core->window) >= core->window.bytes_max ||
+            (p->sequence != 0 && fills_cache(core)));
+}
+
+/* ---- measuring ---- */
+
+static uint64_t latency_of(const struct pending *p, uint64_t now_ms)
+{
+    return now_ms > p->written_ms ? now_ms - p->written_ms : 1;
+}
+
+/* The bytes that would complete within the target latency at the rate that this request has seen.
+ * They are more than it had in flight if it was faster than the target. */
+static uint64_t bytes_in_target(const struct core_window *w, const struct pending *p,
+                                uint64_t latency_ms)
+{
+    const uint64_t target_ms =
+        vxc_min_u64(VXC_CLIENT_WINDOW_QUEUE_MS + 2 * w->round_trip_ms, p->timeout_ms / 2);
+
+    return p->window_bytes * target_ms / latency_ms;
+}
+
+/* Follows an increase faster than a decrease, because an underestimate causes refusals. */
+static void estimate(uint64_t *expected, uint64_t size)
+{
+    *expected = *expected == 0      ? size
+                : size >= *expected ? (*expected + size + 1) / 2
+                                    : *expected - (*expected - size + 7) / 8;
+}
+
+void vxc_window_on_response(struct core_window *w, const struct pending *p, uint64_t size,
+                            uint64_t now_ms)
+{
+    add(&w->answered, p);
+    if (!p->on_data) { /* others can take long for reasons of their own */
+        return;
+    }
+    const uint64_t own_bytes = size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+
+    w->latency_ms = latency_of(p, now_ms);
+    /* A window that has shrunk in vain measures the round trip again, and grows from there. */
+    if (p->window_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN ||
+        w->latency_ms < w->round_trip_ms) {
+        w->round_trip_ms = w->latency_ms;
+    }
+    const uint64_t bytes = bytes_in_target(w, p, w->latency_ms);
+
+    /* A fast response to a small load does not show that a larger one would be slow. */
+    w->bytes_max =
+        vxc_max_u64(bytes, bytes < p->window_bytes ? VXC_CLIENT_WINDOW_BYTES_MIN : w->bytes_max);
+    if (!VXC_PLANTED(window_ignores_responses)) {
+        estimate(p->read ? &w->read_bytes : &w->write_bytes, size + RESPONSE_OVERHEAD);
+    }
+}
+
+void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    if (p->state != PENDING_SENT || !p->on_data) {
+        return;
+    }
+    const uint64_t bytes = bytes_in_target(w, p, latency_of(p, now_ms));
+
+    if (bytes < p->window_bytes) {
+        w->bytes_max = vxc_max_u64(vxc_min_u64(bytes, w->bytes_max), VXC_CLIENT_WINDOW_BYTES_MIN);
+    }
+}
+
+/* ---- overload ---- */
+
+bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    const uint64_t margin_ms = p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT;
+    const uint64_t half_ms = p->timeout_ms / 2;
+
+    if (!p->on_data || (p->ever_sent && !p->read) || VXC_PLANTED(late_writes_are_sent) ||
+        now_ms + vxc_min_u64(w->latency_ms, half_ms) + margin_ms <= p->deadline_ms) {
+        return false;
+    }
+    if (w->late_since_ms == 0) {
+        w->late_since_ms = now_ms;
+        w->answered = (struct load){0};
+    }
+    /* The throughput is measured from now on, because a fault may have caused the backlog. */
+    const uint64_t measured_ms = now_ms - w->late_since_ms;
+
+    return VXC_PLANTED(late_burst_is_shed) ||
+           (measured_ms >= margin_ms / 2 &&
+            (double)weight_of(w, &w->waiting) * (double)measured_ms >
+                (double)weight_of(w, &w->answered) * (double)half_ms);
 }

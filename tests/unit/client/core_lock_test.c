@@ -25,6 +25,7 @@ static void an_acquire_is_canceled_at_the_limit_of_requests_in_flight(void **sta
     (void)state;
     peer_init(&p);
     open_session(&p, &done);
+    assert_int_equal(peer_migrate(&p, 7), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_LOCK_ACQUIRE, p.now_ms + 1, &acquire), 0);
     for (unsigned i = 1; i < VXC_CLIENT_PENDING_MAX; i++) {
         assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);
@@ -59,6 +60,7 @@ static void a_lock_whose_release_was_pipelined_is_never_held(void **state)
 
 static void a_session_whose_close_has_failed_is_left_to_expire(void **state)
 {
+    const struct vxc_message queued = {.kind = VXC_KIND_LOCK_REPLY, .lock_reply.queue_position = 1};
     struct outcome acquire, close = {0};
     struct session_done done;
     struct peer p;
@@ -67,6 +69,7 @@ static void a_session_whose_close_has_failed_is_left_to_expire(void **state)
     peer_init(&p);
     open_session(&p, &done);
     assert_int_equal(peer_submit(&p, VXC_CALL_LOCK_ACQUIRE, UINT64_MAX, &acquire), 0);
+    assert_int_equal(peer_reply(&p, &queued, next_request(&p, VXC_KIND_LOCK_ACQUIRE)), 0);
     assert_int_equal(vxc_core_close_session(p.core, p.now_ms, UINT64_MAX, &close, on_outcome), 0);
     assert_int_equal(peer_fail(&p, next_request(&p, VXC_KIND_SESSION_CLOSE), VXC_ENOSPC), 0);
     vxc_core_forget_session(p.core);

@@ -12,6 +12,7 @@ static void writes_of_a_session_carry_rising_sequences_and_the_floor(void **stat
     (void)state;
     peer_init(&p);
     open_session(&p, &done);
+    assert_int_equal(peer_migrate(&p, 7), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &first), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &second), 0);
     assert_true(peer_next(&p, &f1, &m));

@@ -185,6 +185,16 @@ static inline void peer_hello(struct peer *p)
     assert_int_equal(peer_hello_of(p, 5, true, ""), 0);
 }
 
+/* Announces a migration to state format 6, or to 7, which keeps the order of writes. */
+static inline int peer_migrate(struct peer *p, unsigned format)
+{
+    const struct vxc_message m = {
+        .kind = VXC_KIND_HELLO_REPLY,
+        .hello_reply = {.features = format == 7 ? 1024 | 4096 : 1024, .primary = true}};
+
+    return peer_send(p, &m, VXC_FRAME_EVENT, 0);
+}
+
 static inline void peer_grant_session(struct peer *p, uint32_t request_id, uint64_t session,
                                       bool resumed, bool resync)
 {

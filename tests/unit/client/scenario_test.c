@@ -3,7 +3,8 @@
 
 #include <glob.h>
 
-enum { CALLS_MAX = 16, REQUESTS_MAX = 128, WORDS_MAX = 6, SCENARIOS_MAX = 256, SESSION = 42 };
+enum { CALLS_MAX = 16, REQUESTS_MAX = 4200, WORDS_MAX = 6, SCENARIOS_MAX = 256, SESSION = 42 };
+enum { LOAD_VALUE_SIZE = 16 * 1024, LOAD_TIMEOUT_MS = 5000 };
 enum { RENEWAL_MS = 500, SERVER_CLOCK_OFFSET_MS = 7000000 };
 
 struct scenario {
@@ -18,6 +19,18 @@ struct call {
     struct outcome outcome;
 };
 
+struct request {
+    struct vxc_frame frame; /* its payload is not valid */
+    char label[16];         /* empty unless it is a labelled put, get or acquire */
+};
+
+/* The outcomes of the puts that have no label. */
+struct tally {
+    unsigned ok, busy, unknown;
+};
+
+static const uint8_t zeros[VXC_CLIENT_WINDOW_BYTES_FIRST];
+
 struct run {
     struct peer peer;
     struct session_done done;
@@ -26,7 +39,8 @@ struct run {
     struct vxc_msg_event_renewal renewal;
     struct call calls[CALLS_MAX];
     size_t call_count;
-    struct vxc_frame requests[REQUESTS_MAX]; /* outstanding; their payloads are not valid */
+    struct tally tally;
+    struct request requests[REQUESTS_MAX]; /* outstanding */
     size_t request_count;
 };
 
@@ -80,8 +94,15 @@ static void settle(struct run *r, int rv)
         r->request_count = 0;
     }
     r->parked = vxc_core_keeps_parked(core) ? r->parked : 0;
-    while (peer_next(&r->peer, &r->requests[r->request_count], &m)) {
-        r->request_count++;
+    while (peer_next(&r->peer, &r->requests[r->request_count].frame, &m)) {
+        const struct vxc_slice label = m.kind == VXC_KIND_MAP_PUT        ? m.map_put.key
+                                       : m.kind == VXC_KIND_MAP_GET      ? m.map_get.key
+                                       : m.kind == VXC_KIND_LOCK_ACQUIRE ? m.lock_acquire.lock
+                                                                         : vxc_slice_of_string("");
+        struct request *request = &r->requests[r->request_count++];
+
+        (void)snprintf(request->label, sizeof request->label, "%.*s", (int)label.size,
+                       (const char *)label.data);
         assert_true(r->request_count < REQUESTS_MAX);
     }
 }
@@ -93,7 +114,7 @@ static size_t find_request(const struct run *r, const char *kind)
 {
     size_t i = 0;
 
-    while (i < r->request_count && !is(vxc_message_schema(r->requests[i].kind)->name, kind)) {
+    while (i < r->request_count && !is(vxc_message_schema(r->requests[i].frame.kind)->name, kind)) {
         i++;
     }
     return i;
@@ -127,14 +148,14 @@ static void send_fragments(struct run *r, const struct vxc_message *m, uint32_t 
 static bool reply(struct run *r, const char *kind, const char *result)
 {
     const size_t i = find_request(r, kind);
-    const struct vxc_frame request = r->requests[i];
+    const struct vxc_frame request = r->requests[i].frame;
     struct vxc_message m;
 
     if (i == r->request_count) {
         return false;
     }
     r->request_count--;
-    memmove(&r->requests[i], &r->requests[i + 1], (r->request_count - i) * sizeof request);
+    memmove(&r->requests[i], &r->requests[i + 1], (r->request_count - i) * sizeof r->requests[0]);
     if (result[0] == 'E') {
         settle(r, peer_fail(&r->peer, request.request_id, code_of(result)));
         return true;
@@ -149,6 +170,9 @@ static bool reply(struct run *r, const char *kind, const char *result)
     } else if (m.kind == VXC_KIND_LOCK_REPLY) {
         m.lock_reply.acquired = true;
         m.lock_reply.token = ++r->token;
+    } else if (is(result, "large")) {
+        m.value_reply.value.present = true;
+        m.value_reply.value.bytes = vxc_slice(zeros, sizeof zeros / 2);
     }
     if (is(result, "fragments") || is(result, "corrupt-fragments")) {
         send_fragments(r, &m, request.request_id, !is(result, "fragments"));
@@ -238,14 +262,69 @@ static bool submit(struct run *r, const char *label, const char *what, const cha
         request.name = vxc_text(argument);
         request.id = call_of(r, argument)->outcome.token;
     } else if (is(what, "large-put")) {
-        static const uint8_t value[VXC_CLIENT_WINDOW_BYTES_MIN];
-
-        request.value = vxc_bytes(value, sizeof value);
+        request.value = vxc_bytes(zeros, sizeof zeros);
     } else if (!is(what, "put")) {
         return false;
     }
     return vxc_core_submit(r->peer.core, &request, r->peer.now_ms, deadline_ms, &call->outcome,
                            on_outcome, NULL) == 0;
+}
+
+static void on_load_reply(void *data, const struct vxc_reply *reply)
+{
+    struct tally *tally = data;
+
+    tally->ok += reply->code == 0;
+    tally->busy += reply->code == VXC_EBUSY;
+    tally->unknown += reply->code != 0 && reply->code != VXC_EBUSY;
+}
+
+static void burst(struct run *r, unsigned count)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_MAP_PUT);
+
+    request.name = vxc_text("load");
+    request.key = vxc_text("");
+    request.value = vxc_bytes(zeros, LOAD_VALUE_SIZE);
+    for (unsigned i = 0; i < count; i++) {
+        assert_int_equal(vxc_core_submit(r->peer.core, &request, r->peer.now_ms,
+                                         r->peer.now_ms + LOAD_TIMEOUT_MS, &r->tally, on_load_reply,
+                                         NULL),
+                         0);
+    }
+    settle(r, 0);
+}
+
+static void load(struct run *r, uint64_t ms, uint64_t calls_per_s, uint64_t responses_per_s)
+{
+    for (uint64_t i = 0; i < ms; i++) {
+        burst(r, (unsigned)((i + 1) * calls_per_s / 1000 - i * calls_per_s / 1000));
+        advance(r, 1, true);
+        if ((i + 1) * responses_per_s / 1000 > i * responses_per_s / 1000) {
+            (void)reply(r, "map_put", "ok"); /* if there is one */
+        }
+    }
+}
+
+/* `range` is N or MIN..MAX. */
+static bool is_in_range(size_t count, const char *range)
+{
+    const char *dots = strstr(range, "..");
+
+    return count >= number(range) && count <= number(dots != NULL ? dots + 2 : range);
+}
+
+static bool has_outstanding(const struct run *r, const char *labels)
+{
+    char actual[CALLS_MAX * sizeof r->calls[0].label] = "";
+
+    for (size_t i = 0, at = 0; i < r->request_count && at < sizeof actual; i++) {
+        if (r->requests[i].label[0] != '\0') {
+            at += (size_t)snprintf(actual + at, sizeof actual - at, "%s%s", at == 0 ? "" : ",",
+                                   r->requests[i].label);
+        }
+    }
+    return is(labels, actual[0] == '\0' ? "none" : actual);
 }
 
 static bool has_result(const struct outcome *o, const char *result)
@@ -280,7 +359,19 @@ static bool holds(struct run *r, const char *what, const char *subject, const ch
     if (is(what, "floor")) {
         const size_t i = find_request(r, subject);
 
-        return i < r->request_count && r->requests[i].floor == number(value);
+        return i < r->request_count && r->requests[i].frame.floor == number(value);
+    }
+    if (is(what, "outstanding")) {
+        return has_outstanding(r, subject);
+    }
+    if (is(what, "requests")) {
+        return is_in_range(r->request_count, subject);
+    }
+    if (is(what, "load")) {
+        return is_in_range(is(subject, "ok")     ? r->tally.ok
+                           : is(subject, "busy") ? r->tally.busy
+                                                 : r->tally.unknown,
+                           value);
     }
     if (is(what, "parked")) {
         return r->parked == number(subject);
@@ -309,6 +400,12 @@ static bool step(struct run *r, const char *const *w)
     }
     if (is(w[0], "wait") || is(w[0], "idle")) {
         advance(r, number(w[1]), is(w[0], "idle"));
+    } else if (is(w[0], "burst")) {
+        burst(r, number(w[1]));
+    } else if (is(w[0], "load")) {
+        load(r, number(w[1]), number(w[2]), number(w[3]));
+    } else if (is(w[0], "count")) {
+        r->tally = (struct tally){0};
     } else if (is(w[0], "pause")) {
         r->peer.now_ms += number(w[1]);
     } else if (is(w[0], "delay")) {
@@ -328,8 +425,7 @@ static bool step(struct run *r, const char *const *w)
                                             .event_session = {.type = VXC_NOTICE_SESSION_EXPIRED,
                                                               .session = SESSION}});
     } else if (is(w[0], "migrate")) {
-        send_event(r, &(struct vxc_message){.kind = VXC_KIND_HELLO_REPLY,
-                                            .hello_reply = {.features = 1024, .primary = true}});
+        settle(r, peer_migrate(&r->peer, number(w[1])));
     } else if (is(w[0], "closing")) {
         send_event(r, &(struct vxc_message){.kind = VXC_KIND_EVENT_CLOSING});
     } else if (is(w[0], "close")) {
