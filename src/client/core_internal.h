@@ -178,8 +178,9 @@ struct core_window {
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
     uint64_t bytes_max;                 /* of the requests in flight and their responses */
     uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */
-    uint64_t late_since_ms;             /* since when requests leave the queue late; 0 = not */
-    struct load answered;               /* since then */
+    uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
+    uint64_t late_since_ms; /* since when requests leave the queue late; 0 = not */
+    struct load answered;   /* since then */
 };
 
 struct core_send {

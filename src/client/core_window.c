@@ -88,6 +88,16 @@ static bool fills_cache(const struct vxc_core *core)
            count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
 }
 
+/* A single stall looks like a long round trip, and would allow a long queue for as long as the
+ * backlog lasts. So once such a queue has formed, it is drained to measure again. */
+static uint64_t bytes_max_now(const struct core_window *w)
+{
+    return w->raised_ms != 0 && w->latency_ms >= 2 * w->round_trip_ms &&
+                   !VXC_PLANTED(stall_widens_window)
+               ? VXC_CLIENT_WINDOW_BYTES_MIN
+               : w->bytes_max;
+}
+
 bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
 {
     /* Closing has no sequence number, so it would pass a write that the server refuses. */
@@ -97,7 +107,7 @@ bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
         return true;
     }
     return !VXC_PLANTED(window_unlimited) &&
-           (vxc_window_bytes(&core->window) >= core->window.bytes_max ||
+           (vxc_window_bytes(&core->window) >= bytes_max_now(&core->window) ||
             (p->sequence != 0 && fills_cache(core)));
 }
 
@@ -108,13 +118,17 @@ static uint64_t latency_of(const struct pending *p, uint64_t now_ms)
     return now_ms > p->written_ms ? now_ms - p->written_ms : 1;
 }
 
+static uint64_t target_of(uint64_t round_trip_ms)
+{
+    return VXC_CLIENT_WINDOW_QUEUE_MS + 2 * round_trip_ms;
+}
+
 /* The bytes that would complete within the target latency at the rate that this request has seen.
  * They are more than it had in flight if it was faster than the target. */
 static uint64_t bytes_in_target(const struct core_window *w, const struct pending *p,
                                 uint64_t latency_ms)
 {
-    const uint64_t target_ms =
-        vxc_min_u64(VXC_CLIENT_WINDOW_QUEUE_MS + 2 * w->round_trip_ms, p->timeout_ms / 2);
+    const uint64_t target_ms = vxc_min_u64(target_of(w->round_trip_ms), p->timeout_ms / 2);
 
     return p->window_bytes * target_ms / latency_ms;
 }
@@ -127,6 +141,21 @@ static void estimate(uint64_t *expected, uint64_t size)
                                     : *expected - (*expected - size + 7) / 8;
 }
 
+/* The request has had no queue in front of it. A window that has shrunk in vain gets here too, and
+ * grows again. */
+static void measure_round_trip(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    if (w->latency_ms > w->round_trip_ms + VXC_CLIENT_WINDOW_QUEUE_MS) {
+        w->raised_ms = now_ms;
+    } else if (w->raised_ms != 0 && p->written_ms >= w->raised_ms) {
+        w->raised_ms = 0;
+        w->bytes_max =
+            vxc_max_u64(w->bytes_max * target_of(w->latency_ms) / target_of(w->round_trip_ms),
+                        VXC_CLIENT_WINDOW_BYTES_MIN);
+    }
+    w->round_trip_ms = w->latency_ms;
+}
+
 void vxc_window_on_response(struct core_window *w, const struct pending *p, uint64_t size,
                             uint64_t now_ms)
 {
@@ -137,11 +166,10 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     const uint64_t own_bytes = size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
 
     w->latency_ms = latency_of(p, now_ms);
-    /* A window that has shrunk in vain measures the round trip again, and grows from there. */
-    if (p->window_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN ||
-        w->latency_ms < w->round_trip_ms) {
-        w->round_trip_ms = w->latency_ms;
+    if (p->window_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN) {
+        measure_round_trip(w, p, now_ms);
     }
+    w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
     const uint64_t bytes = bytes_in_target(w, p, w->latency_ms);
 
     /* A fast response to a small load does not show that a larger one would be slow. */
