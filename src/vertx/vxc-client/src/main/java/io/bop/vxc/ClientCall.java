@@ -18,11 +18,11 @@ class ClientCall<T> extends Call {
     private final Function<Message, T> decode;
     private final String operation;
     private final long createdNs = System.nanoTime();
-    long queuedNs; // when it began to wait for its turn
 
     ClientCall(VxcClient client, Message request, CallMode mode, Function<Message, T> decode) {
         super(mode.fence == null ? request : mode.fence.enclose(request), mode.timeoutMs, mode.stale);
         session = mode.session;
+        ordering = mode.ordering;
         this.client = client;
         this.mode = mode;
         this.decode = decode;

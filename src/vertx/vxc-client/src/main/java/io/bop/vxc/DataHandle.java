@@ -40,6 +40,6 @@ public abstract class DataHandle<H extends DataHandle<H>> extends Handle<H> {
         if (request.kind.isRepeatable()) {
             return mode.withFence(null);
         }
-        return mode.session != 0 ? mode : mode.withSession(client.lockSession());
+        return mode.session != 0 || mode.ordering.isAcrossSessions() ? mode : mode.withSession(client.lockSession());
     }
 }

@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.concurrent.CompletionStage;
@@ -69,6 +70,15 @@ public abstract class Handle<H extends Handle<H>> {
      */
     public H inSession(long session) {
         return with(mode.withSession(session));
+    }
+
+    /**
+     * Returns a copy of this handle whose calls have this place in the send queue.
+     *
+     * @hidden
+     */
+    public H ordered(Ordering ordering) {
+        return with(mode.withOrdering(ordering));
     }
 
     /** Arguments over a bound fail the stage, not the caller. */

@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import io.bop.vxc.impl.Ordering;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,6 +16,7 @@ public final class HeldLock {
     private final AtomicReference<String> unreportedDoubt = new AtomicReference<>(); // its reason, or null
     private volatile boolean observed; // the holder can learn of a loss
     private volatile boolean over; // never reset
+    private final AtomicReference<Ordering> releaseOrdering;
 
     HeldLock(VxcLock lock, long session, long token, VxcLock.OnDoubt onDoubt) {
         this.lock = lock;
@@ -22,6 +24,7 @@ public final class HeldLock {
         this.token = token;
         this.onDoubt = onDoubt;
         observed = onDoubt != VxcLock.OnDoubt.RELEASE_IF_OBSERVED;
+        releaseOrdering = new AtomicReference<>(lock.mode.ordering.in(this));
     }
 
     public String name() {
@@ -78,7 +81,7 @@ public final class HeldLock {
         if (!release.compareAndSet(null, first)) {
             return release.get();
         }
-        lock.release(token).whenComplete((held, failure) -> {
+        lock.ordered(releaseOrdering()).release(token).whenComplete((held, failure) -> {
             if (failure == null) {
                 lock.client.locks().remove(this);
                 first.complete(held);
@@ -88,6 +91,20 @@ public final class HeldLock {
             }
         });
         return first;
+    }
+
+    /**
+     * Keeps an {@linkplain Ordering urgent} release behind the calls in this lane too. It always follows those in the
+     * lanes of its acquire, and those whose lane is this object.
+     *
+     * @hidden
+     */
+    public void releaseBehind(Object lane) {
+        releaseOrdering.updateAndGet(ordering -> ordering.in(lane));
+    }
+
+    Ordering releaseOrdering() {
+        return releaseOrdering.get();
     }
 
     private void notReleased(Throwable failure) {

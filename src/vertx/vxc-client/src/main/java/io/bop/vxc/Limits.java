@@ -43,10 +43,16 @@ public final class Limits {
     public static final int RENEWALS_PER_LEASE = 8;
     /** Send times that are kept per session timeout. An unrequested renewal loses at most one interval. */
     public static final int SEND_MARKS = 32;
-    /** Bytes of requests that may always be in flight, so that a light client is never held. */
+    /** Bytes that may always be in flight, so that a light client is never held. */
     public static final int WINDOW_BYTES_MIN = 64 << 10;
-    /** Writes in flight should complete within this fraction of their timeout, to survive a fourfold slowdown. */
+    /** Bytes in flight until a latency has been measured: one second of the slowest supported link. */
+    public static final int WINDOW_BYTES_FIRST = 1 << 20;
+    /** Milliseconds that sent requests may queue behind each other: enough to keep a server busy. */
+    public static final int WINDOW_QUEUE_MS = 50;
+    /** An overloading client sends a request only with this fraction of its timeout to spare. */
     public static final int WINDOWS_PER_TIMEOUT = 4;
+    /** Bytes of responses that the server caches for a session. It refuses further writes. */
+    public static final int RESPONSE_CACHE_BYTES = 1 << 20;
     /** While a lease runs, a step of connecting takes at most a renewal interval, or this many milliseconds if more. */
     public static final int ATTEMPT_CAP_MS_MIN = 1000;
     /** Maximum number of parked connections: twice as many as a silent server causes within a session timeout. */
@@ -178,7 +184,7 @@ public final class Limits {
     public static final int RENEW_MS = 2000;
     /** Interval between refreshes of the member list, in milliseconds. */
     public static final int MEMBERS_MS = 30_000;
-    /** Delay before retrying a call after EBUSY, in milliseconds. It doubles with each rejection; half is jitter. */
+    /** Delay before resending refused calls, in milliseconds. It doubles without progress; half is jitter. */
     public static final int BUSY_RETRY_MS_MIN = 5;
     public static final int BUSY_RETRY_MS_MAX = 250;
 

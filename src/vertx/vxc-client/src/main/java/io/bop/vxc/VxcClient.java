@@ -5,6 +5,7 @@ import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.core.Router;
 import io.bop.vxc.core.SessionWish;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.net.Connection;
 import io.bop.vxc.net.Loop;
 import io.bop.vxc.tls.ClientCredentials;
@@ -69,6 +70,7 @@ public final class VxcClient implements AutoCloseable {
     private final Watches watches = new Watches(); // used on the executor
     private final HeldLocks locks;
     private final Admission admission;
+    private final Admission urgentAdmission; // separate, so that a flood of other calls rejects no urgent one
     private volatile ServerInfo server = ServerInfo.UNKNOWN;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -78,7 +80,8 @@ public final class VxcClient implements AutoCloseable {
         mode = new CallMode(options.timeoutMs);
         locks = new HeldLocks(options);
         dispatcher = new Dispatcher(options.executor);
-        admission = new Admission(options.queueMax, this::start);
+        admission = new Admission(options.queueMax);
+        urgentAdmission = new Admission(options.queueMax);
         Random random = new Random();
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
@@ -157,7 +160,7 @@ public final class VxcClient implements AutoCloseable {
      */
     public CompletionStage<Watch> watch(WatchTarget target, WatchListener listener) {
         try {
-            return submit(new WatchCall(this, watches, target, listener, options.timeoutMs));
+            return submit(new WatchCall(this, watches, target, listener, mode));
         } catch (VxcException tooBig) {
             return failed(tooBig);
         }
@@ -371,19 +374,16 @@ public final class VxcClient implements AutoCloseable {
 
     <T> CompletionStage<T> submit(ClientCall<T> call) {
         try {
-            admission.enter(call);
+            (call.mode.ordering.isUrgent() ? urgentAdmission : admission).enter(call);
         } catch (VxcException busy) {
             call.report(options.callObserver, busy);
             return failed(busy);
         }
-        return call.future;
-    }
-
-    private void start(ClientCall<?> call) {
         execute(nowMs -> {
             call.submitted();
             core.submit(call, nowMs);
         }, () -> call.failed(closed()));
+        return call.future;
     }
 
     void cancel(ClientCall<?> call) {
@@ -393,7 +393,7 @@ public final class VxcClient implements AutoCloseable {
     /** @param failure {@code null} if the call has succeeded */
     void ended(ClientCall<?> call, VxcException failure) {
         call.report(options.callObserver, failure);
-        admission.leave(call);
+        call.releaseSlot();
     }
 
     <T> CompletionStage<T> failed(VxcException failure) {
@@ -459,7 +459,8 @@ public final class VxcClient implements AutoCloseable {
     /** Releases the lock in the background, for as long as that takes. */
     void discard(HeldLock held) {
         locks.remove(held);
-        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), nowMs), () -> { });
+        Ordering ordering = held.releaseOrdering();
+        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), ordering, nowMs), () -> { });
     }
 
     Watches watches() {

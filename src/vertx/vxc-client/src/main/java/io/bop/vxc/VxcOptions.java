@@ -159,9 +159,8 @@ public final class VxcOptions {
 
     /**
      * Sets how many calls may queue, in order, while {@link Limits#PENDING_MAX} are in flight. The queue also holds at
-     * most {@link Limits#QUEUE_BYTES_MAX} bytes. Time in the queue counts toward a call's timeout. A call that times
-     * out there fails when it reaches the front, after at most twice its timeout. Default: 0, so excess calls fail with
-     * EBUSY.
+     * most {@link Limits#QUEUE_BYTES_MAX} bytes. Time in the queue counts toward a call's timeout. Default: 0, so
+     * excess calls fail with EBUSY.
      */
     public VxcOptions queueMax(int calls) {
         if (calls < 0) {

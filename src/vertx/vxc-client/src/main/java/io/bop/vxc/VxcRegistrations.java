@@ -63,7 +63,7 @@ public final class VxcRegistrations extends Handle<VxcRegistrations> {
     public CompletionStage<Watch> watch(String address, WatchListener listener) {
         try {
             WatchTarget target = address == null ? WatchTarget.registrations() : WatchTarget.registrations(address);
-            return client.submit(new WatchCall(client, client.watches(), target, listener, mode.timeoutMs));
+            return client.submit(new WatchCall(client, client.watches(), target, listener, mode));
         } catch (VxcException tooBig) {
             return client.failed(tooBig);
         }

@@ -8,8 +8,9 @@ final class WatchCall extends ClientCall<Watch> {
     private volatile WatchListener listener;
     private boolean submitted;
 
-    WatchCall(VxcClient client, Watches watches, WatchTarget target, WatchListener listener, long timeoutMs) {
-        super(client, target.request(), new CallMode(timeoutMs), reply -> new Watch(client, reply.number("number")));
+    WatchCall(VxcClient client, Watches watches, WatchTarget target, WatchListener listener, CallMode mode) {
+        super(client, target.request(), new CallMode(mode.timeoutMs).withOrdering(mode.ordering),
+                reply -> new Watch(client, reply.number("number")));
         this.watches = watches;
         this.listener = listener;
     }

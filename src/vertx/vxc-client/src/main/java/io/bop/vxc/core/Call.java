@@ -1,6 +1,7 @@
 package io.bop.vxc.core;
 
 import io.bop.vxc.VxcException;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.function.Consumer;
@@ -15,12 +16,14 @@ public abstract class Call {
 
     final Kind kind;
     final byte[] payload;
-    long timeoutMs;
+    final long timeoutMs;
     final boolean stale;
-    private long sequence;
+    Pending pending; // null until it is submitted
     private Consumer<Call> slotOwner; // null unless it counts as in flight
     /** The only session in which a write may be sent, or 0 for any. Set it before the call is submitted. */
     protected long session;
+    /** Set it likewise. */
+    protected Ordering ordering = Ordering.SUBMISSION;
 
     /**
      * @param timeoutMs the timeout, counted from submission, or {@link #FOREVER}
@@ -51,6 +54,11 @@ public abstract class Call {
         return false;
     }
 
+    /** Whether a write that has had no effect when the session ends waits for the next one. */
+    boolean awaitsSession() {
+        return ordering.isAcrossSessions() && session == 0;
+    }
+
     Message request() {
         return Message.decode(kind.number, payload);
     }
@@ -74,19 +82,8 @@ public abstract class Call {
         }
     }
 
-    /** Deducts the time that the call was queued before submission from its timeout. */
-    public void waited(long ms) {
-        if (timeoutMs != FOREVER) {
-            timeoutMs = Math.max(0, timeoutMs - ms);
-        }
-    }
-
-    /** Returns the call's sequence number in the session, or 0 if it has none. Valid after submission. */
+    /** Returns the call's sequence number in the session, or 0 if it has none. Valid once it has been sent. */
     protected long sequence() {
-        return sequence;
-    }
-
-    void sequence(long sequence) {
-        this.sequence = sequence;
+        return pending == null ? 0 : pending.sequence;
     }
 }

@@ -4,6 +4,7 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -77,6 +78,21 @@ public final class Core {
     }
 
     private final class Outcomes implements RequestQueue.Observer {
+        @Override
+        public boolean mayWrite() {
+            return Core.this.mayWrite();
+        }
+
+        @Override
+        public boolean hasOpenSession() {
+            return session.isOpen();
+        }
+
+        @Override
+        public long takeSequence() {
+            return session.takeSequence();
+        }
+
         @Override
         public void succeeded(Pending p) {
             session.callSucceeded(p);
@@ -407,7 +423,7 @@ public final class Core {
      *     for {@link #received}
      */
     public void tick(long nowMs) {
-        requests.tick(isReady(), nowMs);
+        requests.tick(nowMs);
         if (session.openingDeadlineMs() <= nowMs) {
             giveUpSession(nowMs);
         }
@@ -445,7 +461,10 @@ public final class Core {
             call.failed(isDenied() ? denial.reason() : rejection);
             return;
         }
-        Pending p = requests.add(call, writes ? session.admitWrite(call) : 0, nowMs);
+        Pending p = requests.add(call, nowMs);
+        if (writes) {
+            session.admitWrite(p);
+        }
         if (!p.anyNode) {
             search.primaryNeeded(nowMs);
         }
@@ -453,9 +472,8 @@ public final class Core {
         boolean greetAgain = handshake.provisional || search.spansSites() && !server().isPrimary();
         if (mayWrite() && greetAgain && !p.anyNode) {
             search.leave(nowMs);
-        } else if (mayWrite()) {
-            requests.send(p, nowMs);
         }
+        requests.send(p, nowMs);
     }
 
     /** To a server that is being left nothing is written any more. */
@@ -542,9 +560,9 @@ public final class Core {
     }
 
     /** Releases a lock that the application no longer uses. It is retried until it succeeds or the session ends. */
-    public void discardLock(long sessionId, byte[] name, long token, long nowMs) {
+    public void discardLock(long sessionId, byte[] name, long token, Ordering ordering, long nowMs) {
         if (sessionId == session.id()) {
-            session.discardLock(name, token);
+            session.discardLock(name, token, ordering);
             submitCleanups(nowMs);
         }
     }
@@ -565,7 +583,6 @@ public final class Core {
         session.refuse(search.noSession(!isDown()));
         if (phase == Phase.SESSION) {
             phase = Phase.READY; // a late response is ignored
-            requests.schedule(nowMs); // for the reads that waited behind the session request
         }
     }
 
@@ -643,6 +660,7 @@ public final class Core {
             return;
         }
         search.greeted(node, m.text("primary_address"));
+        requests.setServerKeepsOrder(Handshake.keepsOrder(m));
         if (m.bytes("refusal").length > 0) {
             throw refusals.notAdmitted(VxcError.EDENIED, Replies.refusal(m));
         }
@@ -665,6 +683,7 @@ public final class Core {
 
     /** The node repeats its hello reply when the cluster gets its id or a feature. */
     private void takeRepeatedHello(Message m, long nowMs) {
+        requests.setServerKeepsOrder(Handshake.keepsOrder(m));
         if (phase == Phase.SESSION) {
             search.greeted(server().withSharedLockSessions(Handshake.hasSharedLocks(m)), primaryAddress());
         } else if (mayWrite()) { // otherwise a real reply will follow
@@ -685,19 +704,13 @@ public final class Core {
         tellGrace();
         denial.suspend();
         if (isAuthenticated()) {
-            sendWaiting(nowMs);
+            requests.sendWaiting(nowMs);
             askMembers(nowMs);
         } else {
             askMembers(nowMs); // first, so that a follower that denies it fails no call
-            sendWaiting(nowMs);
-        }
-        listener.connected(server(), session.id());
-    }
-
-    private void sendWaiting(long nowMs) {
-        if (mayWrite()) {
             requests.sendWaiting(nowMs);
         }
+        listener.connected(server(), session.id());
     }
 
     private void askMembers(long nowMs) {
@@ -751,10 +764,12 @@ public final class Core {
             }
             return;
         }
-        requests.answered(p, nowMs);
         VxcError error = Replies.error(m);
+        if (error != VxcError.ENOTPRIMARY && requests.discardRead(p, nowMs)) {
+            return;
+        }
         if (error != null && p.sequence != 0 && phase != Phase.READY) { // it overtook the resume, which decides
-            requests.retryWithBackoff(p, error == VxcError.EUNKNOWN, nowMs);
+            requests.retry(p, error == VxcError.EUNKNOWN, nowMs);
             return;
         }
         if (error != null) {
@@ -764,6 +779,7 @@ public final class Core {
         if (m.kind != p.kind.reply()) {
             throw VxcException.failed(VxcError.EPROTO, p.kind + " got an unexpected response: " + m.kind);
         }
+        requests.answered(p, frame.size, nowMs);
         if (p.renewsLease() && mayWrite()) {
             session.renew(p.receipt, nowMs);
         }
@@ -870,9 +886,9 @@ public final class Core {
         return session.secret();
     }
 
-    /** Returns the sequence number of the next sequenced request. */
+    /** Returns the first sequence number that the calls submitted so far will not use. */
     public long nextSequence() {
-        return session.nextSequence();
+        return session.nextSequence() + requests.unnumbered();
     }
 
     public long leaseMs() {

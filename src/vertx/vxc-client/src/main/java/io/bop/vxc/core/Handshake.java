@@ -27,6 +27,7 @@ final class Handshake {
     private static final long FEATURE_RESUME = 512; // that request is a resume
     private static final long FEATURE_SHARED_LOCKS = 1024; // see ServerInfo.hasSharedLockSessions()
     private static final long FEATURE_CLOSING = 2048; // the node announces a deliberate close
+    private static final long FEATURE_ORDER = 4096; // the node keeps the session's writes in order
     private static final byte[] NONE = new byte[0];
 
     private static long processId; // not set in the initializer, which may run when a native image is built
@@ -73,7 +74,7 @@ final class Handshake {
         long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
         features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0)
-                | (resumes ? FEATURE_RESUME : 0) | FEATURE_SHARED_LOCKS | FEATURE_CLOSING;
+                | (resumes ? FEATURE_RESUME : 0) | FEATURE_SHARED_LOCKS | FEATURE_CLOSING | FEATURE_ORDER;
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
                 anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());
@@ -105,6 +106,10 @@ final class Handshake {
         return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
                 reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0, reply.number("epoch"),
                 reply.text("site")).withSharedLockSessions(hasSharedLocks(reply));
+    }
+
+    static boolean keepsOrder(Message reply) {
+        return (reply.number("features") & FEATURE_ORDER) != 0;
     }
 
     static boolean hasSharedLocks(Message reply) {

@@ -9,7 +9,7 @@ import io.bop.vxc.wire.Trait;
 /** A call that has not ended. */
 final class Pending {
     enum State {
-        /** To be written when the connection is ready, and not before {@link #retryMs}. */
+        /** In the send queue. */
         WAITING,
         /** Written on this connection. */
         SENT,
@@ -19,36 +19,46 @@ final class Pending {
 
     final Call call;
     final Kind kind;
-    final long sequence; // 0 = not sequenced
+    final long order; // of submission
+    long sequence; // 0 = none, or none yet
     long deadlineMs; // Long.MAX_VALUE = none
     final boolean read;
+    final boolean onData; // of a map, set, multimap or counter, or a transaction
     final boolean anyNode; // a backup can answer it too
-    final boolean repeatable; // may be asked again after a break
 
     Pending previous;
     Pending next;
     State state = State.WAITING;
+    boolean inSession; // a write that is sent only in a session
+    boolean needsSequence; // and has yet to get its number
+    boolean inLanes; // see Lanes
+    boolean wasSent; // it has left the queue before, so no call may pass it
     boolean everSent; // on any connection: then it may have taken effect
     boolean abandoned; // an acquire that is being canceled on the server
     boolean wasQueued; // an acquire that has been QUEUED
+    boolean wasRefused; // a response has put it back into the send queue
     boolean ended;
-    int busyCount; // answers "busy" so far
-    String busyText = "the server is busy; retry later"; // the reason in the latest of them
+    int backoffs; // that it has started
     int requestId; // on this connection, while SENT or QUEUED
     Output.Receipt receipt; // of the latest attempt
-    long retryMs;
     long writtenMs; // SENT: since when,
     long windowBytes; // and the bytes in flight then, including its own
 
-    Pending(Call call, long sequence, long deadlineMs) {
+    Pending(Call call, long order, long deadlineMs) {
         this.call = call;
         this.kind = call.kind;
-        this.sequence = sequence;
+        this.order = order;
         this.deadlineMs = deadlineMs;
         this.read = kind.isRepeatable();
+        // The kinds of maps, sets, multimaps, counters and fenced writes are consecutive.
+        this.onData = kind == Kind.TRANSACTION
+                || kind.number >= Kind.MAP_GET.number && kind.number < Kind.LOCK_ACQUIRE.number;
         this.anyNode = read && (call.stale || kind == Kind.STATUS);
-        // Closing a session twice closes it once.
-        this.repeatable = read || sequence != 0 || kind == Kind.SESSION_CLOSE;
+    }
+
+    /** Whether it may be sent again after a disconnect. Closing a session twice closes it once. */
+    boolean isRepeatable() {
+        return read || inSession || kind == Kind.SESSION_CLOSE;
     }
 
     /** Whether the current attempt or an earlier one may have been executed, or may still be. */

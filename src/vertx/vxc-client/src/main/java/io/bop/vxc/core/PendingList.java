@@ -8,11 +8,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /**
- * All calls that have not ended, in the order of their submission. Queued acquires can be many and wait for long, so
- * they are kept apart, and return to the front of the list only to be sent again.
+ * All calls that have not ended, in the order in which they were sent, and then of their submission. Queued acquires
+ * can be many and wait for long, so they are kept apart, and return to the front of the list only to be sent again.
  */
 final class PendingList {
     private final Map<Integer, Pending> byRequestId = new HashMap<>(); // SENT and QUEUED
@@ -20,16 +19,17 @@ final class PendingList {
     /** In the order of their sequences; those that are answered go when they are the first. */
     private final ArrayDeque<Pending> unanswered = new ArrayDeque<>();
     private final Set<Pending> queued = new LinkedHashSet<>();
-    private final Consumer<Pending> onSettled;
+    private final SendWindow window;
+    final Lanes lanes = new Lanes();
     boolean floorPassesQueued; // the server supports that
     private Pending first;
     private Pending last;
-    private int waitingCount;
-    private int sentCount;
+    private Pending next;
+    private int size;
+    private long lastSequence;
 
-    /** @param onSettled called when a request ceases to be SENT */
-    PendingList(Consumer<Pending> onSettled) {
-        this.onSettled = onSettled;
+    PendingList(SendWindow window) {
+        this.window = window;
     }
 
     /** The oldest; walk on by {@code next}, taken before the call may end. */
@@ -42,38 +42,58 @@ final class PendingList {
         return new ArrayList<>(queued);
     }
 
-    boolean hasWaiting() {
-        return waitingCount > 0;
+    /** Returns the length of the list, which omits queued acquires. */
+    int size() {
+        return size;
     }
 
-    boolean hasSent() {
-        return sentCount > 0;
+    /** Returns where sending continues, or {@code null} at the end of the list. */
+    Pending next() {
+        return next;
+    }
+
+    void skip() {
+        next = next.next;
+    }
+
+    void rewind() {
+        next = first;
     }
 
     void add(Pending p) {
-        p.previous = last;
-        if (last == null) {
-            first = p;
-        } else {
-            last.next = p;
+        link(p, null);
+        next = next == null ? p : next;
+        window.count(p, 1);
+    }
+
+    void assign(Pending p, long sequence) {
+        p.sequence = lastSequence = sequence;
+        p.needsSequence = false;
+        bySequence.put(sequence, p);
+        unanswered.add(p);
+    }
+
+    /** The call is sent without its sequence number from now on, or gets another one. */
+    void unassign(Pending p) {
+        if (bySequence.remove(p.sequence, p)) {
+            unanswered.remove(p);
         }
-        last = p;
-        waitingCount++;
-        if (p.sequence != 0) {
-            bySequence.put(p.sequence, p);
-            unanswered.add(p);
-        }
+        p.sequence = 0;
     }
 
     void remove(Pending p) {
         move(p, State.WAITING);
-        waitingCount--;
+        window.count(p, -1);
+        lanes.remove(p);
         unlink(p);
         bySequence.remove(p.sequence);
         p.ended = true;
+        trim(); // so that an idle client keeps no caller's objects
     }
 
     private void unlink(Pending p) {
+        size--;
+        next = next == p ? p.next : next;
         if (p.previous == null) {
             first = p.next;
         } else {
@@ -88,25 +108,29 @@ final class PendingList {
         p.next = null;
     }
 
-    private void linkFirst(Pending p) {
-        p.next = first;
-        if (first == null) {
+    /** @param before {@code null} for the end of the list */
+    private void link(Pending p, Pending before) {
+        size++;
+        p.next = before;
+        p.previous = before == null ? last : before.previous;
+        if (p.previous == null) {
+            first = p;
+        } else {
+            p.previous.next = p;
+        }
+        if (before == null) {
             last = p;
         } else {
-            first.previous = p;
+            before.previous = p;
         }
-        first = p;
     }
 
     /** The only way into another state; SENT with the request id of its frame. */
     void move(Pending p, State state) {
-        waitingCount -= p.state == State.WAITING ? 1 : 0;
-        if (p.state == State.SENT) {
-            sentCount--;
-            onSettled.accept(p);
-        } else if (p.state == State.QUEUED) {
+        window.count(p, -1);
+        if (p.state == State.QUEUED) {
             queued.remove(p);
-            linkFirst(p);
+            link(p, first);
         }
         if (state == State.QUEUED) {
             unlink(p);
@@ -116,11 +140,19 @@ final class PendingList {
             byRequestId.remove(p.requestId);
         }
         p.state = state;
-        waitingCount += state == State.WAITING ? 1 : 0;
-        sentCount += state == State.SENT ? 1 : 0;
+        window.count(p, 1);
     }
 
+    /** The call is the next one, or passes it. */
     void sent(Pending p, int requestId) {
+        if (p == next) {
+            skip();
+        } else {
+            unlink(p);
+            link(p, next);
+        }
+        lanes.remove(p);
+        p.wasSent = true;
         p.requestId = requestId;
         move(p, State.SENT);
         byRequestId.put(requestId, p);
@@ -135,11 +167,15 @@ final class PendingList {
         return bySequence.get(sequence);
     }
 
-    /** The floor to send: one less than the oldest sequence without answer, or 0 if there is none. */
+    /** The floor to send: one less than the oldest sequence without answer, or the latest if there is none. */
     long floor() {
+        trim();
+        return unanswered.isEmpty() ? lastSequence : unanswered.peek().sequence - 1;
+    }
+
+    private void trim() {
         while (!unanswered.isEmpty() && (unanswered.peek().ended || floorPassesQueued && unanswered.peek().wasQueued)) {
             unanswered.poll();
         }
-        return unanswered.isEmpty() ? 0 : unanswered.peek().sequence - 1;
     }
 }

@@ -148,25 +148,25 @@ final class Refusals {
                 if (p.kind.has(Trait.MEMBERSHIP)) {
                     fail(p, error, text);
                 } else {
-                    p.busyText = text;
-                    requests.retryWithBackoff(p, false, nowMs);
+                    requests.retryBusy(p, text, nowMs);
                 }
                 break;
             case EUNKNOWN: // whoever is the primary next knows whether the sequence has been carried out
-                if (!p.read && p.repeatable && session.isOpen()) {
-                    requests.retryWithBackoff(p, true, nowMs);
+                if (!p.read && p.isRepeatable() && session.isOpen()) {
+                    requests.retry(p, true, nowMs);
                 } else {
                     requests.fail(p, p.read ? VxcException.failed(error, text) : VxcException.unknown(error, text));
                 }
                 break;
             case ENOTPRIMARY: // refused, hence not carried out: it is asked again at the primary
-                requests.retry(p);
+                requests.retry(p, false, nowMs);
                 search.callRedirected(Replies.primary(m), p.read && p.call.stale, nowMs);
                 break;
             case ENOSPC:
             case ENOMEM:
-                if (p.call.isInternal()) { // nobody else would release the lock
-                    requests.retryWithBackoff(p, false, nowMs);
+            case ECONFLICT: // no caller would repeat a cleanup that was rejected, or was overtaken after that
+                if (p.call.isInternal() && (error != VxcError.ECONFLICT || p.sequence != 0)) {
+                    requests.retryCleanup(p, nowMs);
                 } else {
                     fail(p, error, text);
                 }
@@ -214,10 +214,8 @@ final class Refusals {
     private void takeSessionGone(Pending p, String text) {
         if (p.kind == Kind.SESSION_CLOSE) {
             session.closed();
-        } else if (p.sequence != 0 && session.isOpen()) {
-            session.disableLocks(); // before the caller learns of the loss
-            requests.fail(p, p.everSent ? VxcException.unknown(VxcError.EUNKNOWN, text)
-                    : VxcException.failed(VxcError.ESESSION, text));
+        } else if (p.inSession && session.isOpen()) {
+            requests.recall(p);
             session.lose(text);
         } else {
             fail(p, VxcError.ESESSION, text);

@@ -4,7 +4,6 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Pending.State;
-import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.List;
@@ -14,19 +13,26 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The calls that have not completed: sends and retries them, and enforces their deadlines. Only this class changes the
- * state of a {@link Pending}.
+ * The calls that have not completed: retries and completes them, and enforces their deadlines. {@link SendQueue}
+ * decides when they are sent.
  *
- * <p>Calls are kept in submission order, which is also the order of their sequence numbers. After a disconnect, those
- * that can be retried are resent in order. The floor in each sequenced request is one less than the oldest unanswered
- * sequence number.
+ * <p>Calls that have been sent are kept in that order, which is also the order of their sequence numbers. After a
+ * disconnect, those that can be retried are resent in order. The floor in each sequenced request is at most one less
+ * than the oldest unanswered sequence number.
  *
  * <p>A queued acquire stays here until its outcome arrives, but holds back the floor only before state format 6. After
  * a disconnect it is resent, which reattaches it to its place in the lock's queue.
  */
-final class RequestQueue {
-    /** Learns how calls end, before their callers do. */
+final class RequestQueue implements SendQueue.Owner {
+    /** Supplies the session, and learns how calls end, before their callers do. */
     interface Observer {
+        /** Whether the connection accepts requests. */
+        boolean mayWrite();
+
+        boolean hasOpenSession();
+
+        long takeSequence();
+
         void succeeded(Pending p);
 
         void failed(Pending p);
@@ -35,92 +41,84 @@ final class RequestQueue {
         void acquireAbandoned(Pending p);
     }
 
-    private final Output out;
+    private static final String BUSY = "the server is busy; retry later";
+
     private final PrimarySearch search;
-    private final Random random;
     private final Observer observer;
-    private final PendingList pending = new PendingList(this::settled);
     private final SendWindow window = new SendWindow();
-    private long dueMs = Long.MAX_VALUE; // no deadline or retry is earlier
+    private final PendingList pending = new PendingList(window);
+    private final SendQueue queue;
+    private long nextOrder = 1;
+    private long dueMs = Long.MAX_VALUE; // of the next check of the deadlines
     private long queuedDueMs = Long.MAX_VALUE; // no deadline of a queued acquire is earlier
-    private long outstandingSinceMs;
+    private long latestMs = Long.MIN_VALUE; // a time that has passed
+    private String busyText = BUSY; // the reason for the latest refusal
 
     RequestQueue(Output out, PrimarySearch search, Random random, Observer observer) {
-        this.out = out;
         this.search = search;
-        this.random = random;
         this.observer = observer;
+        queue = new SendQueue(pending, window, out, search, random, this);
     }
 
     // ---- sending ----
 
-    /** @param sequence 0 if the call is not sequenced */
-    Pending add(Call call, long sequence, long nowMs) {
+    /** Call {@link #send} next. */
+    Pending add(Call call, long nowMs) {
         long deadlineMs = call.timeoutMs == Call.FOREVER ? Long.MAX_VALUE : nowMs + call.timeoutMs;
-        Pending p = new Pending(call, sequence, deadlineMs);
-        call.sequence(sequence);
+        Pending p = new Pending(call, nextOrder++, deadlineMs);
+        call.pending = p;
         pending.add(p);
-        schedule(deadlineMs);
+        dueMs = Math.min(dueMs, deadlineMs);
+        latestMs = nowMs;
         return p;
     }
 
-    /** Sends a new call, unless the window holds it. */
+    /** Sends a new call now, or in its turn. */
     void send(Pending p, long nowMs) {
-        if (!window.isHolding() && !window.hold(nowMs)) {
-            write(p, nowMs);
-        }
-    }
-
-    private void write(Pending p, long nowMs) {
-        int id = out.nextRequestId();
-        try {
-            out.add(Frame.encode(p.flags(search.allowsStaleReads()), p.kind.number, id, p.sequence,
-                    pending.floor(), p.call.payload));
-        } catch (VxcException tooBig) {
-            fail(p, tooBig);
-            return;
-        } catch (OutOfMemoryError e) {
-            fail(p, p.outOfMemory("send the request", p.everSent, e));
-            return;
-        }
-        if (!pending.hasSent()) {
-            outstandingSinceMs = nowMs;
-        }
-        p.receipt = out.receipt();
-        pending.sent(p, id);
-        window.add(p, nowMs);
-    }
-
-    /** Precedes the handling of a response. */
-    void answered(Pending p, long nowMs) {
-        window.measure(p, nowMs);
-    }
-
-    private void settled(Pending p) {
-        window.remove(p);
-        if (window.isHolding()) {
-            schedule(p.writtenMs); // that is, immediately
-        }
+        queue.offer(p, observer.mayWrite(), nowMs);
     }
 
     void sendWaiting(long nowMs) {
-        for (Pending p = pending.first(), next; p != null && pending.hasWaiting(); p = next) {
-            next = p.next;
-            if (p.state == State.WAITING && p.retryMs <= nowMs) {
-                if (window.hold(nowMs)) {
-                    return;
-                }
-                write(p, nowMs);
-            }
+        if (observer.mayWrite()) {
+            queue.sendWaiting(nowMs);
         }
-        window.release();
     }
 
     /** Sends the sequenced writes at the head of the queue, behind a resume that is still unanswered. */
     void sendPipelined(long nowMs) {
-        for (Pending p = pending.first(), next; p != null && p.sequence != 0 && !window.hold(nowMs); p = next) {
+        queue.sendPipelined(nowMs);
+    }
+
+    @Override
+    public boolean hasOpenSession() {
+        return observer.hasOpenSession();
+    }
+
+    @Override
+    public long takeSequence() {
+        return observer.takeSequence();
+    }
+
+    void setServerKeepsOrder(boolean keeps) {
+        window.serverKeepsOrder = keeps;
+    }
+
+    /** Precedes the handling of a successful response of this many bytes. */
+    void answered(Pending p, int size, long nowMs) {
+        window.answered(p, size, nowMs);
+        if (queue.isStopped() && !window.serverKeepsOrder && p.sequence != 0) {
+            failOvertaken(p);
+        }
+    }
+
+    /** A write whose earlier attempt may have been applied is still retried, to learn its outcome. */
+    private void failOvertaken(Pending write) {
+        for (Pending p = pending.first(), next; p != null && p != write; p = next) {
             next = p.next;
-            write(p, nowMs);
+            if (p.sequence != 0 && !p.call.isInternal() && !p.mayHaveExecuted()) {
+                fail(p, VxcException.failed(VxcError.EBUSY, "the server was busy and has since accepted a later write,"
+                        + " so a retry would change their order; this write had no effect"));
+            }
         }
     }
 
@@ -149,7 +147,7 @@ final class RequestQueue {
         for (int i = queued.size() - 1; i >= 0; i--) {
             Pending p = queued.get(i);
             if (p.deadlineMs <= deadlineMsMax) {
-                retry(p);
+                pending.move(p, State.WAITING);
             } else {
                 queuedDueMs = Math.min(queuedDueMs, p.deadlineMs);
             }
@@ -158,91 +156,104 @@ final class RequestQueue {
 
     // ---- retries ----
 
-    /** Sends the call again as soon as a connection is ready. */
-    void retry(Pending p) {
-        pending.move(p, State.WAITING);
-        p.retryMs = 0;
+    /**
+     * Resends the call in its place, after the backoff.
+     *
+     * @param unknown whether the attempt that has just been answered may take effect
+     */
+    void retry(Pending p, boolean unknown, long nowMs) {
+        p.everSent |= unknown;
+        queue.retry(p, nowMs);
     }
 
-    /** Resends an acquire whose grant cannot be trusted. The response repeats the grant and renews the lease. */
-    void confirmGrant(Pending p, long nowMs) {
-        p.everSent = true;
-        retry(p);
-        schedule(nowMs);
+    void retryBusy(Pending p, String reason, long nowMs) {
+        if (!queue.isStopped()) { // the first refusal has the cause
+            busyText = reason;
+        }
+        queue.retry(p, nowMs);
+    }
+
+    /** Its sequence number would block all later calls meanwhile, and a release or cancel is idempotent without one. */
+    void retryCleanup(Pending p, long nowMs) {
+        pending.unassign(p);
+        queue.retry(p, nowMs);
+    }
+
+    /** Returns true if this is a read that must be resent, because it has passed a refused write. */
+    boolean discardRead(Pending p, long nowMs) {
+        boolean discards = p.read && queue.discardsReads();
+        if (discards) {
+            queue.retry(p, nowMs);
+        }
+        return discards;
     }
 
     /** Retries the unanswered requests that the server is known to reject. */
     void retryRejected(Predicate<Pending> rejected) {
-        forEach(p -> p.state == State.SENT && rejected.test(p), this::retry);
+        forEach(p -> p.state == State.SENT && rejected.test(p), this::recall);
+        queue.restart();
     }
 
-    /** @param unknown whether the attempt that has just been answered may take effect */
-    void retryWithBackoff(Pending p, boolean unknown, long nowMs) {
-        int delayMs = Math.min(Limits.BUSY_RETRY_MS_MIN << Math.min(p.busyCount, 6), Limits.BUSY_RETRY_MS_MAX);
-        p.everSent |= unknown;
-        p.busyCount++;
+    /** Notes that the attempt in flight has had no effect. */
+    void recall(Pending p) {
         pending.move(p, State.WAITING);
-        p.retryMs = nowMs + delayMs / 2 + random.nextInt(delayMs / 2 + 1);
-        schedule(p.retryMs);
     }
 
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     void disconnected(String reason) {
-        window.disconnected();
         recallQueued(Long.MAX_VALUE);
         forEach(p -> p.state != State.WAITING, p -> {
             p.everSent |= p.receipt.isSent(); // an incomplete frame cannot have been executed
-            if (p.repeatable || !p.everSent) {
-                retry(p);
+            if (p.isRepeatable() || !p.everSent) {
+                recall(p);
             } else {
                 fail(p, VxcException.unknown(VxcError.EUNKNOWN, "the connection was lost before the response arrived ("
                         + reason + "); the request may have taken effect"));
             }
         });
+        queue.restart();
     }
 
     // ---- deadlines ----
 
-    /** Makes {@link #tick} due at this time at the latest. */
-    void schedule(long atMs) {
-        dueMs = Math.min(dueMs, atMs);
-    }
-
     long dueMs() {
-        return dueMs;
+        return observer.mayWrite() ? Math.min(dueMs, queue.dueMs(latestMs)) : dueMs;
     }
 
-    /** Fails overdue calls and, if the connection accepts requests, sends the retries that are due. */
-    void tick(boolean maySend, long nowMs) {
-        if (nowMs < dueMs) {
-            return;
+    /** Fails overdue calls, and sends those that may go. */
+    void tick(long nowMs) {
+        if (nowMs >= dueMs) {
+            expire(nowMs);
         }
+        sendWaiting(nowMs);
+    }
+
+    private void expire(long nowMs) {
         recallQueued(nowMs);
-        forEach(p -> p.deadlineMs <= nowMs || window.isTooLate(p, nowMs), p -> {
-            window.measure(p, nowMs);
-            failOverdue(p);
-        });
-        if (maySend && !search.isLeaving()) {
-            sendWaiting(nowMs);
-        }
         dueMs = queuedDueMs;
-        for (Pending p = pending.first(); p != null; p = p.next) {
-            schedule(p.deadlineMs);
-            if (p.state == State.WAITING && p.retryMs > nowMs) {
-                schedule(p.retryMs);
+        for (Pending p = pending.first(), next; p != null; p = next) {
+            next = p.next;
+            if (p.deadlineMs <= nowMs) {
+                window.timedOut(p, nowMs);
+                failOverdue(p);
+            } else {
+                dueMs = Math.min(dueMs, p.deadlineMs);
             }
         }
+        // A long queue is searched less often, so that this takes a small share of the time.
+        dueMs = Math.max(dueMs, nowMs + pending.size() / Limits.PENDING_MAX);
     }
 
-    private void failOverdue(Pending p) {
+    @Override
+    public void failOverdue(Pending p) {
         boolean unsent = !p.mayHaveExecuted();
         if ((unsent || p.read && p.state == State.WAITING) && search.isSearching()) {
             fail(p, search.noServer(p.call.stale));
-        } else if (unsent && window.isHolding()) {
-            fail(p, VxcException.failed(VxcError.EBUSY, "the request was not sent: this client writes faster than the"
-                    + " cluster completes its writes; reduce the rate"));
-        } else if (unsent && p.busyCount > 0) {
-            fail(p, VxcException.failed(VxcError.EBUSY, p.busyText));
+        } else if (unsent && (p.wasRefused || queue.isStopped())) {
+            fail(p, VxcException.failed(VxcError.EBUSY, busyText));
+        } else if (unsent && observer.mayWrite() && (!p.inSession || hasOpenSession())) {
+            fail(p, VxcException.failed(VxcError.EBUSY, "the request was not sent, because earlier ones were still in"
+                    + " flight: the cluster is slow, or this client writes faster than it; reduce the rate"));
         } else if (unsent || p.read) {
             fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + search.because()));
         } else {
@@ -264,7 +275,8 @@ final class RequestQueue {
         p.call.done(reply);
     }
 
-    void fail(Pending p, VxcException failure) {
+    @Override
+    public void fail(Pending p, VxcException failure) {
         pending.remove(p);
         if (p.everSent || failure.isUnknown()) {
             abandon(p);
@@ -283,9 +295,18 @@ final class RequestQueue {
                 !p.read && p.mayHaveExecuted() ? VxcException.unknown(error, text) : VxcException.failed(error, text)));
     }
 
-    void failSequenced(Function<Pending, VxcException> failure) {
+    /** @param keepsUnsent whether the writes that may do so wait for the next session */
+    void failOfSession(boolean keepsUnsent, Function<Pending, VxcException> failure) {
         recallQueued(Long.MAX_VALUE);
-        forEach(p -> p.sequence != 0, p -> fail(p, failure.apply(p)));
+        forEach(p -> p.inSession, p -> {
+            if (keepsUnsent && p.call.awaitsSession() && !p.mayHaveExecuted()) {
+                pending.unassign(p);
+                p.needsSequence = true;
+            } else {
+                fail(p, failure.apply(p));
+            }
+        });
+        pending.rewind();
     }
 
     /** Fails the application's calls because the cluster denies the client a connection. */
@@ -298,8 +319,8 @@ final class RequestQueue {
     }
 
     void cancel(Call call) {
-        Pending p = call.sequence() != 0 ? ofSequence(call.sequence()) : find(candidate -> candidate.call == call);
-        if (p == null || p.call != call) {
+        Pending p = call.pending;
+        if (p == null || p.ended) {
             return;
         }
         if (!p.mayHaveExecuted()) {
@@ -330,12 +351,21 @@ final class RequestQueue {
 
     /** Whether a request on this connection is unanswered. */
     boolean hasOutstanding() {
-        return pending.hasSent();
+        return window.hasSent();
     }
 
     /** Since when {@link #hasOutstanding} has been true. */
     long outstandingSinceMs() {
-        return outstandingSinceMs;
+        return queue.outstandingSinceMs();
+    }
+
+    /** Returns how many writes have yet to get a sequence number. */
+    int unnumbered() {
+        int count = 0;
+        for (Pending p = pending.first(); p != null; p = p.next) {
+            count += p.needsSequence ? 1 : 0;
+        }
+        return count;
     }
 
     boolean hasCallers() {
@@ -352,7 +382,9 @@ final class RequestQueue {
 
     /** Whether closing the connection now would leave no outcome unknown. */
     boolean survivesDisconnect() {
-        return find(p -> p.state == State.SENT && !p.repeatable && p.receipt.isSent()) == null;
+        Pending p = find(each -> !each.wasSent
+                || each.state == State.SENT && !each.isRepeatable() && each.receipt.isSent());
+        return p == null || !p.wasSent;
     }
 
     private Pending find(Predicate<Pending> filter) {

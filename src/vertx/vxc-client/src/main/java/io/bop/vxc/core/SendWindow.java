@@ -6,94 +6,182 @@ import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 
 /**
- * Keeps an overloading client's writes from all timing out, like {@code src/client/core_window.c}.
- *
- * <p>Once responses are slow, the bytes in flight are limited to what completes in a part of the timeout. Later
- * requests are held in order, and a held write that can no longer complete in time fails without being sent.
- *
- * <p>The number of requests is limited too. The cancels of many queued acquires would otherwise overflow the server's
- * response cache, and their unordered retries would complete one at a time.
+ * How much a client has in flight, and what it sheds when it is overloaded. The rules and their reasons are those of
+ * {@code src/client/core_window.c}.
  */
 final class SendWindow {
     private static final long NONE = Long.MAX_VALUE;
+    private static final int RESPONSE_OVERHEAD = 32; // bytes by which a cached response can weigh more than its frame
 
-    private long bytes; // of the requests that are SENT
-    private int count; // of the same requests
-    private long bytesMax = NONE;
-    private long latencyMs; // of the latest write
-    private long latencyMsMin = NONE;
-    private long heldMs = NONE; // since when requests have been held
+    /** The size of a set of requests. */
+    private final class Load {
+        long bytes; // of their frames
+        long count;
+        long dataReads;
+        long writes;
 
-    void add(Pending p, long nowMs) {
-        count++;
-        bytes += sizeOf(p);
-        p.windowBytes = bytes;
+        /** @param sign 1 or -1 */
+        void add(Pending p, int sign) {
+            bytes += sign * sizeOf(p);
+            count += sign;
+            dataReads += p.read && p.onData ? sign : 0;
+            writes += p.read ? 0 : sign;
+        }
+
+        /** Includes the expected responses. */
+        long weight() {
+            return bytes + dataReads * readBytes + writes * writeBytes;
+        }
+    }
+
+    boolean serverKeepsOrder;
+    private final Load sent = new Load();
+    private final Load waiting = new Load();
+    private long readBytes; // the expected size of a response
+    private long writeBytes;
+    private long writesSinceFloor; // sent since the floor was last allowed to advance
+    private long bytesMax = Limits.WINDOW_BYTES_FIRST;
+    private long latencyMs; // of the latest response
+    private long roundTripMs; // of one without a queue
+    private long raisedMs = NONE; // when it rose sharply, until that is confirmed
+    private long lateSinceMs = NONE; // since when calls leave the queue late
+    private Load answered = new Load(); // since then
+
+    // ---- accounting ----
+
+    /** @param sign 1 when the call enters its state, and -1 when it leaves it */
+    void count(Pending p, int sign) {
+        if (p.state != State.QUEUED) {
+            (p.state == State.SENT ? sent : waiting).add(p, sign);
+        }
+    }
+
+    /** Follows {@link #count} when a request has been written. */
+    void sent(Pending p, long nowMs) {
+        if (!p.read) {
+            writesSinceFloor = serverKeepsOrder || sent.writes == 1 ? sent.writes : writesSinceFloor + 1;
+        }
+        p.windowBytes = sent.weight();
         p.writtenMs = nowMs;
     }
 
-    void remove(Pending p) {
-        count--;
-        bytes -= sizeOf(p);
-        if (bytes == 0 && !isHolding()) {
-            bytesMax = NONE;
-        }
-    }
-
-    /** Resizes the window when a request is answered or times out. */
-    void measure(Pending p, long nowMs) {
-        if (p.state != State.SENT || !isDataWrite(p)) {
-            return;
-        }
-        latencyMs = Math.max(nowMs - p.writtenMs, 1);
-        latencyMsMin = Math.min(latencyMsMin, latencyMs);
-        // A smaller window would not shorten the round trip of a distant server.
-        long targetMs = Math.max(timeoutMs(p) / Limits.WINDOWS_PER_TIMEOUT,
-                Math.min(2 * latencyMsMin, timeoutMs(p) / 2));
-        bytesMax = isHolding() || latencyMs > targetMs / Limits.WINDOWS_PER_TIMEOUT
-                ? Math.max(p.windowBytes * targetMs / latencyMs, Limits.WINDOW_BYTES_MIN) : NONE;
-    }
-
-    /** Returns whether the window is full. It then holds all requests until {@link #release}. */
-    boolean hold(long nowMs) {
-        boolean full = bytes >= bytesMax || count >= Limits.PENDING_MAX;
-        if (full) {
-            heldMs = Math.min(heldMs, nowMs);
-        }
-        return full;
-    }
-
-    void release() {
-        heldMs = NONE;
-    }
-
-    boolean isHolding() {
-        return heldMs != NONE;
-    }
-
-    /** Whether this is a held write that would probably time out if it were sent now. */
-    boolean isTooLate(Pending p, long nowMs) {
-        long marginMs = timeoutMs(p) / Limits.WINDOWS_PER_TIMEOUT;
-        return nowMs - marginMs >= heldMs && !p.mayHaveExecuted() && isDataWrite(p)
-                && nowMs + Math.min(latencyMs, timeoutMs(p) / 2) + marginMs > p.deadlineMs;
-    }
-
-    void disconnected() {
-        bytesMax = NONE;
-        latencyMsMin = NONE;
-        release();
+    boolean hasSent() {
+        return sent.count > 0;
     }
 
     private static long sizeOf(Pending p) {
         return Frame.HEADER_SIZE + p.call.payload.length;
     }
 
-    private static long timeoutMs(Pending p) {
+    // ---- the limits ----
+
+    /** Whether the next write may carry a higher floor than those in flight. */
+    boolean raisesFloor() {
+        return serverKeepsOrder || sent.writes == 0;
+    }
+
+    /** Whether this call, the next one, must wait for a response. */
+    boolean isFull(Pending p) {
+        // Closing has no sequence number, so it would pass a write that the server refuses.
+        if (sent.count >= Limits.PENDING_MAX || p.kind == Kind.SESSION_CLOSE && sent.writes > 0) {
+            return true;
+        }
+        long cached = raisesFloor() ? sent.writes : writesSinceFloor;
+        // A stall looks like a long round trip, so the queue that it has allowed is drained to measure again.
+        long limit = raisedMs != NONE && latencyMs >= 2 * roundTripMs ? Limits.WINDOW_BYTES_MIN : bytesMax;
+        return sent.weight() >= Math.min(limit, Limits.PENDING_BYTES_MAX) || (p.sequence != 0 || p.needsSequence)
+                && (cached >= Limits.PENDING_MAX || cached * writeBytes >= Limits.RESPONSE_CACHE_BYTES);
+    }
+
+    // ---- measuring ----
+
+    /** Resizes the window after a successful response of this many bytes. */
+    void answered(Pending p, long size, long nowMs) {
+        answered.add(p, 1);
+        if (!p.onData) { // others can take long for reasons of their own
+            return;
+        }
+        latencyMs = latencyOf(p, nowMs);
+        long ownBytes = sizeOf(p) + (p.read ? readBytes : writeBytes);
+        if (p.windowBytes < ownBytes + Limits.WINDOW_BYTES_MIN) {
+            measureRoundTrip(p, nowMs);
+        }
+        roundTripMs = Math.min(roundTripMs, latencyMs);
+        long bytes = bytesInTarget(p, latencyMs);
+        // A fast response to a small load does not show that a larger one would be slow.
+        bytesMax = Math.max(bytes, bytes < p.windowBytes ? Limits.WINDOW_BYTES_MIN : bytesMax);
+        if (p.read) {
+            readBytes = estimate(readBytes, size + RESPONSE_OVERHEAD);
+        } else {
+            writeBytes = estimate(writeBytes, size + RESPONSE_OVERHEAD);
+        }
+    }
+
+    /** The request has had no queue in front of it. A window that has shrunk in vain gets here too, and grows again. */
+    private void measureRoundTrip(Pending p, long nowMs) {
+        if (latencyMs > roundTripMs + Limits.WINDOW_QUEUE_MS) {
+            raisedMs = nowMs;
+        } else if (p.writtenMs >= raisedMs) {
+            raisedMs = NONE;
+            bytesMax = Math.max(bytesMax * targetOf(latencyMs) / targetOf(roundTripMs), Limits.WINDOW_BYTES_MIN);
+        }
+        roundTripMs = latencyMs;
+    }
+
+    private static long targetOf(long tripMs) {
+        return Limits.WINDOW_QUEUE_MS + 2 * tripMs;
+    }
+
+    void timedOut(Pending p, long nowMs) {
+        if (p.state == State.SENT && p.onData) {
+            long bytes = bytesInTarget(p, latencyOf(p, nowMs));
+            if (bytes < p.windowBytes) {
+                bytesMax = Math.max(Math.min(bytes, bytesMax), Limits.WINDOW_BYTES_MIN);
+            }
+        }
+    }
+
+    private static long latencyOf(Pending p, long nowMs) {
+        return Math.max(nowMs - p.writtenMs, 1);
+    }
+
+    private static long timeoutOf(Pending p) {
         return p.call.timeoutMs == Call.FOREVER ? Integer.MAX_VALUE : Math.min(p.call.timeoutMs, Integer.MAX_VALUE);
     }
 
-    /** The kinds of maps, sets, multimaps and counters are consecutive. */
-    private static boolean isDataWrite(Pending p) {
-        return !p.read && (p.kind == Kind.TRANSACTION
-                || p.kind.number >= Kind.MAP_GET.number && p.kind.number < Kind.LOCK_ACQUIRE.number);
+    /** Returns the bytes that would complete within the target latency at the rate that this request has seen. */
+    private long bytesInTarget(Pending p, long tookMs) {
+        return p.windowBytes * Math.min(targetOf(roundTripMs), timeoutOf(p) / 2) / tookMs;
+    }
+
+    /** Follows an increase faster than a decrease, because an underestimate causes refusals. */
+    private static long estimate(long expected, long size) {
+        if (expected == 0) {
+            return size;
+        }
+        return size >= expected ? (expected + size + 1) / 2 : expected - (expected - size + 7) / 8;
+    }
+
+    // ---- overload ----
+
+    /** Whether the call, which is about to be sent, should fail instead. */
+    boolean sheds(Pending p, long nowMs) {
+        long marginMs = timeoutOf(p) / Limits.WINDOWS_PER_TIMEOUT;
+        long halfMs = timeoutOf(p) / 2;
+        if (!p.onData || p.everSent && !p.read || nowMs + Math.min(latencyMs, halfMs) + marginMs <= p.deadlineMs) {
+            return false;
+        }
+        if (lateSinceMs == NONE) {
+            lateSinceMs = nowMs;
+            answered = new Load();
+        }
+        long measuredMs = nowMs - lateSinceMs; // not from earlier, because a fault may have caused the backlog
+        return measuredMs >= marginMs / 2
+                && (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs;
+    }
+
+    /** The queue was empty, or the connection is new, so the measured throughput no longer applies. */
+    void endBacklog() {
+        lateSinceMs = NONE;
     }
 }

@@ -4,6 +4,7 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.ArrayDeque;
@@ -41,7 +42,7 @@ final class Session {
     private long requestedWithdrawMs;
     private long withdrawnIndex; // of the last withdrawal that was reported
     private long nextSequence = 1;
-    private long closeSequence; // acquires below it precede a request to close the session
+    private long closeOrder; // of the latest request to close the session
     private boolean usesLocks; // an acquire has been submitted
     private SessionWish wish; // unanswered, or null
     private long wishDeadlineMs;
@@ -75,7 +76,7 @@ final class Session {
         doubtful = false;
         id = 0;
         epoch = 0;
-        closeSequence = 0;
+        closeOrder = 0;
         withdrawnIndex = 0;
         usesLocks = false;
         wish = null;
@@ -147,7 +148,7 @@ final class Session {
 
     /** The session cannot be opened, so the writes that wait for it fail. */
     void refuse(VxcException failure) {
-        requests.failSequenced(p -> failure);
+        requests.failOfSession(false, p -> failure);
         completeOpening(failure);
         reset();
     }
@@ -160,7 +161,7 @@ final class Session {
         lost = true;
         id = 0;
         completeOpening(VxcException.failed(VxcError.ESESSION, text));
-        requests.failSequenced(p -> p.mayHaveExecuted()
+        requests.failOfSession(true, p -> p.mayHaveExecuted()
                 ? VxcException.unknown(VxcError.EUNKNOWN, "the session was lost before the response arrived (" + text
                         + "); the request may have taken effect")
                 : VxcException.failed(VxcError.ESESSION, text));
@@ -188,21 +189,24 @@ final class Session {
             return VxcException.failed(VxcError.ESESSION, "the write was not sent, because its session was lost with"
                     + " all its locks: acquire them again before you retry");
         }
-        return !lost && !closing ? null : VxcException.failed(VxcError.ESESSION,
+        return !lost && !closing || call.awaitsSession() ? null : VxcException.failed(VxcError.ESESSION,
                 lost ? "the session was lost: open a new session" : "the session is being closed");
     }
 
-    /** Returns the sequence number of a new write, or 0 if it has none. */
-    long admitWrite(Call call) {
-        if (call.kind == Kind.SESSION_CLOSE) {
+    void admitWrite(Pending p) {
+        if (p.kind == Kind.SESSION_CLOSE) { // it has no sequence number, because the response cache ends with it
             closing = true;
-            closeSequence = nextSequence;
+            closeOrder = p.order;
             locks.disableAll();
-            return 0; // the server's record of responses ends with the session
+            return;
         }
-        usesLocks |= call.kind == Kind.LOCK_ACQUIRE;
-        locks.releasedBy(call).forEach(locks::disable);
-        return wanted ? nextSequence++ : 0;
+        usesLocks |= p.kind == Kind.LOCK_ACQUIRE;
+        locks.releasedBy(p.call).forEach(locks::disable);
+        p.inSession = p.needsSequence = wanted || lost;
+    }
+
+    long takeSequence() {
+        return nextSequence++;
     }
 
     void callSucceeded(Pending p) {
@@ -230,11 +234,11 @@ final class Session {
     void deliverGrant(Pending p, Message reply, long nowMs) {
         if (p.sequence != 0 && isOpen()) {
             if (doubtful || nowMs >= lease.endMs(leaseMs, !locksIgnoreClose)) {
-                requests.confirmGrant(p, nowMs);
+                requests.retry(p, true, nowMs); // the response repeats the grant and renews the lease
                 return;
             }
             locks.granted(new Locks.Held(p.call.request().bytes("lock"), reply.number("token"), p.sequence),
-                    !p.abandoned && p.sequence >= closeSequence);
+                    !p.abandoned && p.order > closeOrder);
             publish();
         }
         requests.finish(p, reply);
@@ -251,13 +255,14 @@ final class Session {
 
     /** Cancels an acquire on the server, which also releases a grant. */
     void cancelAcquire(Pending p) {
-        cleanups.add(new Cleanup(Kind.LOCK_CANCEL, p.call.request().bytes("lock"), p.sequence));
+        cleanups.add(new Cleanup(Kind.LOCK_CANCEL, p.call.request().bytes("lock"), p.sequence,
+                p.call.ordering.isUrgent() ? Ordering.URGENT : Ordering.SUBMISSION));
     }
 
     /** Releases a lock in the background, without reporting it as lost. */
-    void discardLock(byte[] lock, long token) {
+    void discardLock(byte[] lock, long token, Ordering ordering) {
         locks.take(token);
-        cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock, token));
+        cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock, token, ordering));
     }
 
     /** Returns the next release or cancel to submit, or {@code null}. During a close they wait, in case it fails. */
@@ -282,14 +287,15 @@ final class Session {
     private void giveUp(Locks.Held lock, String reason) {
         listener.lockLost(lock.name, lock.token, reason);
         if (!keepLostLocks) {
-            cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token));
+            cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token, Ordering.SUBMISSION));
         }
     }
 
     /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
     private static final class Cleanup extends Call {
-        Cleanup(Kind kind, byte[] lock, long tokenOrSequence) {
+        Cleanup(Kind kind, byte[] lock, long tokenOrSequence, Ordering ordering) {
             super(new Message(kind, lock, tokenOrSequence), FOREVER, false);
+            this.ordering = ordering;
         }
 
         @Override

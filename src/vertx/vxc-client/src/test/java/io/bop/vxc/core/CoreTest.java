@@ -147,6 +147,7 @@ class CoreTest {
         assertEquals(2, second.frame.sequence);
         assertEquals(0, second.frame.floor, "the first has no answer yet");
         peer.number(first, 11, 1);
+        peer.migrate(1024 | 4096);
         peer.add("c");
         peer.send();
         assertEquals(1, peer.take(Kind.COUNTER_ADD).frame.floor);
@@ -315,7 +316,7 @@ class CoreTest {
     @Test
     void deltaEventsAreNegotiatedAndDeliveredOnce() {
         peer.connect();
-        assertEquals(3278, peer.asked.element().message.number("features"));
+        assertEquals(7374, peer.asked.element().message.number("features"));
         peer.answerHello(true, "");
         assertFalse(peer.core.server().supportsDeltaEvents());
         peer.disconnect();
@@ -324,7 +325,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
-        assertEquals(3535, hello.message.number("features"));
+        assertEquals(7631, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE, 1L);
         peer.answerSession();

@@ -82,7 +82,7 @@ class LeaseTest {
         peer.nowMs += 60_000; // the process was paused
         peer.tick(0);
         peer.event(Kind.EVENT_LOCK, 21L, 0L, 1L, 40L, Peer.bytes("l"), TOKEN);
-        peer.tick(0);
+        peer.tick(Limits.BUSY_RETRY_MS_MIN);
         assertFalse(acquire.isOver());
         assertEquals(1, peer.asked.getLast().frame.sequence);
         peer.reply(peer.asked.getLast(), Kind.LOCK_REPLY, 21L, true, TOKEN, 0L);

@@ -10,6 +10,7 @@ import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import io.bop.vxc.wire.Pair;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -160,20 +161,20 @@ final class Peer implements CoreListener {
 
     /** Only so many bytes of it leave. */
     void send(long bytes) {
-        ByteBuffer all = ByteBuffer.allocate(1 << 20);
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
         while (core.hasOutput() && bytes > 0) {
             long sent = 0;
             for (ByteBuffer part : core.output()) {
-                while (part.hasRemaining() && bytes > 0) {
-                    all.put(part.get());
-                    sent++;
-                    bytes--;
-                }
+                byte[] taken = new byte[(int) Math.min(part.remaining(), bytes)];
+                part.get(taken);
+                written.write(taken, 0, taken.length);
+                sent += taken.length;
+                bytes -= taken.length;
             }
             sentBytes += sent;
             core.sent(sent, nowMs);
         }
-        all.flip();
+        ByteBuffer all = ByteBuffer.wrap(written.toByteArray());
         for (Frame frame; (frame = Frame.decode(all)) != null; ) {
             if (recordsMemberLists || frame.kind != Kind.MEMBER_LIST.number) {
                 asked.add(new Asked(frame));
@@ -235,8 +236,12 @@ final class Peer implements CoreListener {
 
     /** Announces state format 6. */
     void migrate() {
-        event(Kind.HELLO_REPLY, 1L, 1024L, 7L, new byte[16], 1L, NONE, true, NONE, 1L << 24, NONE, NONE, 1L, 1L, NONE,
-                1L);
+        migrate(1024);
+    }
+
+    void migrate(long features) {
+        event(Kind.HELLO_REPLY, 1L, features, 7L, new byte[16], 1L, NONE, true, NONE, 1L << 24, NONE, NONE, 1L, 1L,
+                NONE, 1L);
     }
 
     void answerSession() {

@@ -15,8 +15,10 @@ import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -26,12 +28,15 @@ final class ScenarioDriver {
     private static final long INDEX = 20;
     private static final long LOCK_GRANTED = 40;
     private static final long SESSION_EXPIRED = 50;
+    private static final long LOAD_TIMEOUT_MS = 5000;
+    private static final int LOAD_VALUE_SIZE = 16 << 10;
     private static final long RENEWAL_MS = 500;
     private static final long SERVER_CLOCK_OFFSET_MS = 7_000_000;
 
     private final Peer peer = new Peer();
     private final Core core = peer.core;
     private final Map<String, Noted> calls = new HashMap<>();
+    private final List<Noted> load = new ArrayList<>(); // the puts that have no label
     private int parked;
     private long receivedBytes;
     private long receivedMs;
@@ -72,6 +77,15 @@ final class ScenarioDriver {
             case "idle":
                 advance(peer.nowMs + Long.parseLong(words[1]), words[0].equals("idle"));
                 break;
+            case "burst":
+                burst(Long.parseLong(words[1]));
+                break;
+            case "load":
+                load(Long.parseLong(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3]));
+                break;
+            case "count":
+                load.removeIf(Noted::isOver);
+                break;
             case "pause":
                 peer.nowMs += Long.parseLong(words[1]);
                 break;
@@ -98,7 +112,7 @@ final class ScenarioDriver {
                 peer.event(Kind.EVENT_SESSION, INDEX, 0L, core.sessionId(), SESSION_EXPIRED);
                 break;
             case "migrate":
-                peer.migrate();
+                peer.migrate(words.length > 1 ? 1024 | 4096 : 1024);
                 break;
             case "closing":
                 peer.event(Kind.EVENT_CLOSING);
@@ -132,6 +146,24 @@ final class ScenarioDriver {
             }
         }
         peer.nowMs = endMs;
+    }
+
+    private void burst(long count) {
+        for (long i = 0; i < count; i++) {
+            load.add(peer.call(LOAD_TIMEOUT_MS, false, Kind.MAP_PUT, bytes("load"), NONE, new byte[LOAD_VALUE_SIZE], 0L,
+                    false));
+        }
+        peer.send();
+    }
+
+    private void load(long ms, long callsPerS, long responsesPerS) {
+        for (long i = 0; i < ms; i++) {
+            burst((i + 1) * callsPerS / 1000 - i * callsPerS / 1000);
+            advance(peer.nowMs + 1, true);
+            if ((i + 1) * responsesPerS / 1000 > i * responsesPerS / 1000 && oldest("map_put") != null) {
+                reply("map_put", "ok");
+            }
+        }
     }
 
     private void readInput() {
@@ -175,7 +207,7 @@ final class ScenarioDriver {
                 return peer.call(timeoutMs, false, Kind.MAP_PUT, bytes("m"), bytes(label), NONE, 0L, false);
             case "large-put":
                 return peer.call(timeoutMs, false, Kind.MAP_PUT, bytes("m"), bytes(label),
-                        new byte[Limits.WINDOW_BYTES_MIN], 0L, false);
+                        new byte[Limits.WINDOW_BYTES_FIRST], 0L, false);
             case "get":
             case "stale-get":
                 return peer.call(timeoutMs, operation.equals("stale-get"), Kind.MAP_GET, bytes("m"), bytes(label));
@@ -197,6 +229,8 @@ final class ScenarioDriver {
         assertTrue(peer.asked.remove(request), "no such request is outstanding");
         if (outcome.equals("ok")) {
             succeed(request);
+        } else if (outcome.equals("large")) {
+            peer.reply(request, Kind.VALUE_REPLY, INDEX, new byte[Limits.WINDOW_BYTES_FIRST / 2]);
         } else if (outcome.endsWith("fragments")) {
             sendFragments(request, outcome.startsWith("corrupt"));
         } else if (outcome.equals("queued")) {
@@ -259,6 +293,17 @@ final class ScenarioDriver {
             case "floor":
                 assertEquals(Long.parseLong(expected), oldest(subject).frame.floor);
                 break;
+            case "outstanding":
+                assertEquals(expected, peer.asked.stream().map(ScenarioDriver::label).filter(label -> !label.isEmpty())
+                        .reduce((labels, label) -> labels + "," + label).orElse("none"));
+                break;
+            case "requests":
+                assertInRange(expected, peer.asked.size());
+                break;
+            case "load":
+                assertInRange(expected, load.stream().map(ScenarioDriver::result)
+                        .filter(subject.equals("busy") ? "EBUSY"::equals : subject::equals).count());
+                break;
             case "parked":
                 assertEquals(Integer.parseInt(expected), parked);
                 break;
@@ -268,6 +313,25 @@ final class ScenarioDriver {
                 break;
             default:
                 throw new IllegalArgumentException("unknown expectation " + what);
+        }
+    }
+
+    /** @param range N or MIN..MAX */
+    private static void assertInRange(String range, long count) {
+        String[] bounds = range.split("\\.\\.");
+        assertTrue(count >= Long.parseLong(bounds[0]) && count <= Long.parseLong(bounds[bounds.length - 1]),
+                "the count is " + count);
+    }
+
+    private static String label(Asked request) {
+        switch (request.kind()) {
+            case MAP_PUT:
+            case MAP_GET:
+                return request.message.text("key");
+            case LOCK_ACQUIRE:
+                return request.message.text("lock");
+            default:
+                return "";
         }
     }
 
