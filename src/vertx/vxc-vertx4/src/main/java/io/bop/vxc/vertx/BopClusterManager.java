@@ -275,6 +275,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
+        public Context unwrap(Context context) {
+            return ((ContextInternal) context).unwrap();
+        }
+
+        @Override
         public Context detach(Context context) {
             VertxInternal owner = (VertxInternal) vertx;
             ContextInternal old = (ContextInternal) context;

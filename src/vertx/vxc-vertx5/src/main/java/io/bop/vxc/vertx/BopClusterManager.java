@@ -272,6 +272,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
+        public Context unwrap(Context context) {
+            return ((ContextInternal) context).unwrap();
+        }
+
+        @Override
         public Context detach(Context context) {
             return ((VertxInternal) vertx).contextBuilder().withThreadingModel(context.threadingModel())
                     .withCloseFuture(((VertxInternal) vertx).closeFuture())

@@ -12,33 +12,41 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Sends the requests for shared data, with their session and fence. A request that fails because the session is lost is
- * retried in the next one, unless it is part of an unfenced write that was called under a lock. Immutable.
+ * Sends the requests for shared data, with their session, fence and lanes. A write that has had no effect when the
+ * session is lost is sent in the next one, unless it is part of an unfenced write that was called under a lock.
+ * Immutable.
  */
 final class DataAccess {
     final ClusterNode node;
     private final HeldLock fence; // null: none
     private final boolean captured;
     private final long session; // 0: any
+    private final Object lane; // besides those of the caller and the fence; null: none
 
     DataAccess(ClusterNode node) {
-        this(node, null, false, 0);
+        this(node, null, false, 0, null);
     }
 
-    private DataAccess(ClusterNode node, HeldLock fence, boolean captured, long session) {
+    private DataAccess(ClusterNode node, HeldLock fence, boolean captured, long session, Object lane) {
         this.node = node;
         this.fence = fence;
         this.captured = captured;
         this.session = session;
+        this.lane = lane;
     }
 
     /** For data that the application's locks do not concern. */
     static DataAccess inAnySession(ClusterNode node) {
-        return new DataAccess(node, null, true, 0);
+        return new DataAccess(node, null, true, 0, null);
     }
 
     static DataAccess fencedBy(ClusterNode node, HeldLock lock) {
-        return new DataAccess(node, lock, false, 0);
+        return new DataAccess(node, lock, false, 0, null);
+    }
+
+    /** For calls that must keep their order even if they come from different contexts. */
+    DataAccess inLane(Object shared) {
+        return new DataAccess(node, fence, captured, session, shared);
     }
 
     boolean isFenced() {
@@ -47,13 +55,13 @@ final class DataAccess {
 
     /** For all steps of a write that the application is calling now. A step that calls this again changes nothing. */
     DataAccess forWrite() {
-        return captured ? this : new DataAccess(node, fence, true, isFenced() ? 0 : node.lockSession());
+        return captured ? this : new DataAccess(node, fence, true, isFenced() ? 0 : node.lockSession(), lane);
     }
 
     <H extends DataHandle<H>, T> CompletionStage<T> send(Function<VxcClient, H> object,
             Function<H, CompletionStage<T>> request) {
-        CompletionStage<T> sent = node.inSession(session, client -> {
-            H handle = object.apply(client).direct().inSession(session);
+        CompletionStage<T> sent = node.onData(session, (client, ordering) -> {
+            H handle = object.apply(client).direct().inSession(session).ordered(ordering.in(fence).in(lane));
             return request.apply(fence == null ? handle : handle.fencedBy(fence));
         });
         if (fence == null || !captured) {

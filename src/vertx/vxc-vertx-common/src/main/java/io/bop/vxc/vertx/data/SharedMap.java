@@ -367,6 +367,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     private MapCall newCall(DataAccess via) {
         Context context = node.vertx().getOrCreateContext();
-        return new MapCall(via, name, values, classes.behindCaller(), task -> Contexts.run(context, task));
+        // A read that passed a write of another context would fill the cache that both use with the old value.
+        return new MapCall(nearCache == null ? via : via.inLane(name), name, values, classes.behindCaller(),
+                task -> Contexts.run(context, task));
     }
 }

@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.WatchEvent;
+import io.bop.vxc.impl.Ordering;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -201,7 +202,7 @@ final class AddressCache {
 
         private void read(boolean watched) {
             entry.sinceRead = new ArrayList<>();
-            Stages.whenDone(client.get().registrations().get(address), (rows, failure) -> {
+            Stages.whenDone(client.get().registrations().ordered(Ordering.URGENT).get(address), (rows, failure) -> {
                 if (isObsolete()) {
                     finish();
                     return;

@@ -6,6 +6,7 @@ import io.bop.vxc.VxcRegistrations;
 import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
+import io.bop.vxc.impl.Ordering;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -42,7 +43,7 @@ final class AddressWatches {
     AddressWatches(VxcClient client, Sessions sessions, boolean single, Consumer<WatchEvent> events,
             Consumer<String> missed, Runnable missedAll) {
         // Without a timeout: a call that timed out could still add a watch, whose id would never be known.
-        server = client.registrations().withTimeout(VxcClient.FOREVER);
+        server = client.registrations().ordered(Ordering.URGENT).withTimeout(VxcClient.FOREVER);
         this.sessions = sessions;
         this.single = single || !client.server().supportsDeltaEvents();
         this.events = events;

@@ -27,7 +27,7 @@ final class Answers {
     /** Fails with the reason when there is no primary, or none that is heard. */
     private CompletionStage<byte[]> ask() {
         long timeMs = Math.min(ANSWER_MS_MAX, node.config().timeoutMs());
-        return node.inSession(client -> client.nodes().withTimeout(timeMs).get(node.id()));
+        return node.inSession(client -> node.registry().withTimeout(timeMs).get(node.id()));
     }
 
     CompletionStage<JsonObject> health() {

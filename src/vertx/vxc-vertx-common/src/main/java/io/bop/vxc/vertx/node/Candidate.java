@@ -35,6 +35,7 @@ public final class Candidate {
     private final String name;
     private final Context context;
     private final Function<Leadership, Future<String>> deploy;
+    private final Consumer<HeldLock> holder;
     private final Backoff backoff = new Backoff();
     private final CompletableFuture<Candidate> opened = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -55,6 +56,7 @@ public final class Candidate {
         this.name = name;
         this.deploy = deploy;
         context = node.vertx().getOrCreateContext();
+        holder = node.order.ofLeader();
     }
 
     /** Returns whether this candidate {@linkplain Leadership#isHeld holds the leadership}. It sends no request. */
@@ -92,7 +94,7 @@ public final class Candidate {
             return;
         }
         cancelAcquire = new CompletableFuture<>();
-        elections.whenDone(elections.acquire(name, waitMs, cancelAcquire), (lock, failure) -> {
+        elections.whenDone(elections.acquire(name, waitMs, cancelAcquire, holder), (lock, failure) -> {
             if (failure != null) {
                 cannotCampaign(failure);
             } else if (lock.isPresent()) {

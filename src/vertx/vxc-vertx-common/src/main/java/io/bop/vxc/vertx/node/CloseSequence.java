@@ -120,7 +120,7 @@ final class CloseSequence {
     private <T> CompletableFuture<T> unlessSilent(Supplier<CompletionStage<T>> step, long connectedMs) {
         long limitMs = silent ? FURTHER_SILENCE_MS : SILENCE_MS;
         silent = true;
-        node.client().nodes().get(node.id()).thenRun(() -> silent = false);
+        node.registry().get(node.id()).thenRun(() -> silent = false);
         CompletableFuture<T> result = Stages.unwrapped(step.get());
         Threads.after(limitMs, () -> Threads.after(node.session.isDisconnected() ? 0 : connectedMs - limitMs, () -> {
             if (silent) {

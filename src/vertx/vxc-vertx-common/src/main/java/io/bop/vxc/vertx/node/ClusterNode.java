@@ -3,6 +3,8 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcLock;
+import io.bop.vxc.VxcNodes;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
@@ -38,6 +40,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -67,6 +70,7 @@ public final class ClusterNode {
     final Locks locks;
     final Elections elections;
     final HolderSessions holders = new HolderSessions(this);
+    final CallOrder order;
     final Readiness readiness;
     final CloseSequence closing;
     final LiveReload liveReload;
@@ -94,6 +98,7 @@ public final class ClusterNode {
         this.host = host;
         log = host.log();
         values = config.values();
+        order = new CallOrder(this, host);
         OrderedThreads threads =
                 new OrderedThreads(failure -> log.error("a cluster listener threw an exception", failure));
         Stages.logTo(log);
@@ -106,7 +111,7 @@ public final class ClusterNode {
         connection = new ConnectionStates(() -> threads.create("connection"));
         sessions = new Sessions(dispatcher, this::isActive);
         outage = new Outage(sessions);
-        directory = new NodeDirectory(this::client, sessions, members, outage);
+        directory = new NodeDirectory(this::registry, sessions, members, outage);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
         ha = new HighAvailability(this, log, members, sessions, this::client, host.quorumSize());
         locks = new Locks(this);
@@ -292,7 +297,7 @@ public final class ClusterNode {
      * result is informational: the node id, the number of nodes and the server that responded.
      */
     public CompletionStage<JsonObject> health() {
-        return call(() -> client().nodes().list().thenApply(nodes -> {
+        return call(() -> registry().list().thenApply(nodes -> {
             if (!nodes.containsKey(id) || !lifecycle.isMember()) {
                 String why = session.obstacle();
                 throw new VertxException("this node has lost its cluster membership"
@@ -309,7 +314,7 @@ public final class ClusterNode {
 
     /** @hidden */
     public CompletionStage<Void> addRegistration(String address, RegistrationInfo registration) {
-        return call(() -> registrations.add(address, registration));
+        return call(() -> registrations.add(address, registration, order.ofCoordination()));
     }
 
     /**
@@ -318,7 +323,8 @@ public final class ClusterNode {
      * @hidden
      */
     public CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
-        return isActive() ? urgentStops.unlessUrgent(registrations.remove(address, registration))
+        return isActive()
+                ? urgentStops.unlessUrgent(registrations.remove(address, registration, order.ofCoordination()))
                 : CompletableFuture.completedFuture(null);
     }
 
@@ -376,7 +382,8 @@ public final class ClusterNode {
      */
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
         Context context = vertx.getOrCreateContext();
-        return call(() -> activity.lockWait(locks.acquire(name, timeoutMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, null)
+        return call(() -> activity.lockWait(locks
+                .acquire(name, timeoutMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, null, order.ofHolder())
                 .thenApply(held -> held.orElseThrow(() -> new LockTimeoutException(name)))
                 .thenApply(held -> new FencedLock(this, held, context, locks::release,
                         holders.acquired(context, held)))));
@@ -407,12 +414,13 @@ public final class ClusterNode {
     }
 
     /**
-     * The same if {@code session} is 0. Otherwise it must bind its writes to that session, and is not retried.
+     * Runs a call on shared data, which must use the given ordering. Its writes keep their place if the session
+     * expires, unless {@code session} is not 0: the call must then bind them to that session.
      *
      * @hidden
      */
-    public <T> CompletionStage<T> inSession(long session, Function<VxcClient, CompletionStage<T>> call) {
-        return session == 0 ? inSession(call) : call(() -> call.apply(client()));
+    public <T> CompletionStage<T> onData(long session, BiFunction<VxcClient, Ordering, CompletionStage<T>> call) {
+        return call(() -> call.apply(client(), order.ofData(session)));
     }
 
     /**
@@ -495,6 +503,11 @@ public final class ClusterNode {
 
     VxcClient client() {
         return session.client();
+    }
+
+    /** For reads of the node registry, on which the event bus and health checks depend. */
+    VxcNodes registry() {
+        return client().nodes().ordered(Ordering.URGENT);
     }
 
     Log log() {

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -83,14 +84,15 @@ final class Elections {
 
     // ---- locks ----
 
-    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel) {
+    CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel,
+            Consumer<HeldLock> holder) {
         String version = node.client().server().version();
         if (WITHOUT_EXCLUSION.matcher(version).matches()) {
             return Stages.failed(VxcException.failed(VxcError.EUNSUPPORTED, "election " + name + " needs vxcd 0.3.0 or"
                     + " later, but the server runs " + version + ", with which two nodes could lead at once: upgrade"
                     + " all servers first"));
         }
-        return locks.acquire(name, waitMs, VxcLock.OnDoubt.KEEP, cancel);
+        return locks.acquire(name, waitMs, VxcLock.OnDoubt.KEEP, cancel, holder);
     }
 
     void release(HeldLock lock) {

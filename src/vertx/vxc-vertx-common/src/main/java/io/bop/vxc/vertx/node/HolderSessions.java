@@ -71,6 +71,11 @@ final class HolderSessions {
                 ? holder.session : session;
     }
 
+    /** Whether the context belongs to a singleton whose leadership is in the node's session. */
+    boolean isInSingleton(Context context) {
+        return !leaderships.isEmpty() && context.owner() == node.vertx() && ofSingleton(context) != 0;
+    }
+
     private long ofSingleton(Context context) {
         Long session = context.get(this);
         if (session == null) {

@@ -28,6 +28,11 @@ public interface Host {
         return context;
     }
 
+    /** Returns the context of which this one is a duplicate, such as that of a request, or otherwise itself. */
+    default Context unwrap(Context context) {
+        return context;
+    }
+
     /** See {@link ClusterNode#isInSingleton}. */
     default boolean isInSingleton(Context context) {
         return false;

@@ -4,11 +4,13 @@ import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcLock;
+import io.bop.vxc.impl.Ordering;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Acquires the locks and leaderships of a node in its session, so that they end with its membership. Thread-safe. */
 final class Locks {
@@ -26,10 +28,11 @@ final class Locks {
      * again when the node has rejoined.
      *
      * @param cancel completes to cancel the acquire; or {@code null}
+     * @param holder receives the lock first; see {@link CallOrder#ofHolder}
      */
     CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt,
-            CompletionStage<?> cancel) {
-        Acquire acquire = new Acquire(name, waitMs, onDoubt, cancel);
+            CompletionStage<?> cancel, Consumer<HeldLock> holder) {
+        Acquire acquire = new Acquire(name, waitMs, onDoubt, cancel, holder);
         acquire.attempt(waitMs);
         return acquire.result;
     }
@@ -40,9 +43,13 @@ final class Locks {
         private final long waitMs;
         private final VxcLock.OnDoubt onDoubt;
         private final CompletionStage<?> cancel;
+        private final Consumer<HeldLock> holder;
+        private final Ordering ordering = node.order.ofCoordination();
         private final long begunNs = System.nanoTime();
 
-        Acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt, CompletionStage<?> cancel) {
+        Acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt, CompletionStage<?> cancel,
+                Consumer<HeldLock> holder) {
+            this.holder = holder;
             this.name = name;
             this.waitMs = waitMs;
             this.onDoubt = onDoubt;
@@ -52,6 +59,7 @@ final class Locks {
         void attempt(long restMs) {
             Stages.whenDone(Stages.of(() -> route(restMs)), (held, failure) -> {
                 if (failure == null && held.isPresent()) {
+                    holder.accept(held.get());
                     node.nearCaches().barrier(); // a grant can overtake invalidations
                 }
                 if (!Stages.isSessionOver(failure)) {
@@ -95,7 +103,7 @@ final class Locks {
         }
 
         private CompletionStage<Optional<HeldLock>> send(VxcLock lock, long restMs) {
-            CompletionStage<Optional<HeldLock>> granted = lock.direct().acquire(restMs, onDoubt);
+            CompletionStage<Optional<HeldLock>> granted = lock.direct().ordered(ordering).acquire(restMs, onDoubt);
             if (cancel != null) {
                 Stages.then(cancel, () -> granted.toCompletableFuture().cancel(true));
             }
@@ -105,6 +113,7 @@ final class Locks {
 
     /** The client retries a failed release in the background. */
     void release(HeldLock lock) {
+        node.order.releasing(lock);
         Stages.whenDone(lock.release(), (held, failure) -> {
             if (failure != null && node.isActive() && !Stages.isSessionOver(failure)
                     && !Stages.is(failure, VxcError.ECANCELED)) {

@@ -1,6 +1,6 @@
 package io.bop.vxc.vertx.node;
 
-import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcNodes;
 import io.vertx.core.VertxException;
 import io.vertx.core.spi.cluster.NodeInfo;
 import java.util.HashMap;
@@ -19,15 +19,15 @@ final class NodeDirectory {
     /** Milliseconds that a lookup waits for the cluster if it has a copy. A node's address does not change. */
     private static final long WAIT_MS = 500;
 
-    private final Supplier<VxcClient> client;
+    private final Supplier<VxcNodes> registry;
     private final Sessions sessions;
     private final Membership members;
     private final Outage outage;
     private final Map<String, byte[]> infos = new HashMap<>(); // of members only
     private Set<String> newerThanRead; // nodes with an event since the read in flight was sent, or null
 
-    NodeDirectory(Supplier<VxcClient> client, Sessions sessions, Membership members, Outage outage) {
-        this.client = client;
+    NodeDirectory(Supplier<VxcNodes> registry, Sessions sessions, Membership members, Outage outage) {
+        this.registry = registry;
         this.sessions = sessions;
         this.members = members;
         this.outage = outage;
@@ -35,7 +35,7 @@ final class NodeDirectory {
 
     CompletionStage<NodeInfo> get(String id) {
         CompletableFuture<byte[]> found =
-                Stages.unwrapped(outage.withFallback(() -> client.get().nodes().get(id), () -> infos.get(id)));
+                Stages.unwrapped(outage.withFallback(() -> registry.get().get(id), () -> infos.get(id)));
         sessions.dispatchAfter(WAIT_MS, () -> {
             if (infos.containsKey(id)) {
                 found.complete(infos.get(id));
@@ -75,7 +75,7 @@ final class NodeDirectory {
         Set<String> newer = new HashSet<>();
         newerThanRead = newer;
         infos.keySet().removeIf(id -> !members.isMember(id));
-        Stages.whenDone(Stages.of(() -> client.get().nodes().list()), (all, failure) -> {
+        Stages.whenDone(Stages.of(() -> registry.get().list()), (all, failure) -> {
             if (newerThanRead != newer) {
                 return;
             }

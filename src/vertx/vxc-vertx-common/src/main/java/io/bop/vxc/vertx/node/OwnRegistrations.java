@@ -5,6 +5,7 @@ import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcRegistrations;
+import io.bop.vxc.impl.Ordering;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -84,8 +85,8 @@ final class OwnRegistrations {
     }
 
     /** Adds the registration to the server or removes it there, according to its state here. */
-    CompletionStage<Void> write(String address, RegistrationInfo info) {
-        return write(new Key(address, info));
+    CompletionStage<Void> write(String address, RegistrationInfo info, Ordering ordering) {
+        return write(new Key(address, info), ordering);
     }
 
     /** Adds all registrations in a new session. Fails only if the cluster is unavailable. */
@@ -121,7 +122,11 @@ final class OwnRegistrations {
     }
 
     private CompletionStage<Void> write(Key key) {
-        Write write = new Write(key);
+        return write(key, Ordering.URGENT);
+    }
+
+    private CompletionStage<Void> write(Key key, Ordering ordering) {
+        Write write = new Write(key, ordering.in(key));
         unanswered.merge(key, 1, Integer::sum);
         queue.add(write);
         if (at(key.address).size() <= Registrations.SHORT_LIST_MAX || inFlight == 0 && !lingering) {
@@ -141,7 +146,7 @@ final class OwnRegistrations {
             Write write = queue.remove();
             boolean adding = isWanted(write.key);
             inFlight++;
-            Stages.whenDone(sessions.repeated(() -> send(write.key, adding)), (done, failure) ->
+            Stages.whenDone(sessions.repeated(() -> send(write, adding)), (done, failure) ->
                     dispatcher.execute(() -> answered(write, adding, failure)));
         }
     }
@@ -150,8 +155,9 @@ final class OwnRegistrations {
         return at(key.address).contains(key.info) && !withdrawn.contains(key);
     }
 
-    private CompletionStage<Void> send(Key key, boolean adding) {
-        VxcRegistrations server = client.get().registrations();
+    private CompletionStage<Void> send(Write write, boolean adding) {
+        Key key = write.key;
+        VxcRegistrations server = client.get().registrations().ordered(write.ordering);
         return adding ? server.add(key.address, new Registration(key.info.nodeId(), key.info.seq(), NO_DATA))
                 : server.remove(key.address, key.info.nodeId(), key.info.seq()).thenApply(was -> null);
     }
@@ -170,7 +176,7 @@ final class OwnRegistrations {
         }
     }
 
-    /** A busy server can reorder the writes of one registration, so the last answer decides. */
+    /** A write that is repeated in the next session can follow a later one, so the last answer decides. */
     private void finish(Write write, boolean agreed, Throwable failure) {
         sessions.assertDispatcher();
         if (unanswered.compute(write.key, (same, count) -> count == 1 ? null : count - 1) == null) {
@@ -205,11 +211,13 @@ final class OwnRegistrations {
 
     private static final class Write {
         final Key key;
+        final Ordering ordering;
         final long queuedNs = System.nanoTime();
         final CompletableFuture<Void> result = new CompletableFuture<>();
 
-        Write(Key key) {
+        Write(Key key, Ordering ordering) {
             this.key = key;
+            this.ordering = ordering;
         }
     }
 

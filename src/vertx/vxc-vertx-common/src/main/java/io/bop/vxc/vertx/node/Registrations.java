@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
+import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.vertx.node.AddressList.Change;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
@@ -65,16 +66,16 @@ final class Registrations {
 
     // ---- what Vert.x asks for ----
 
-    CompletionStage<Void> add(String address, RegistrationInfo info) {
-        return changeOwn(address, info, () -> own.add(address, info));
+    CompletionStage<Void> add(String address, RegistrationInfo info, Ordering ordering) {
+        return changeOwn(address, info, ordering, () -> own.add(address, info));
     }
 
-    CompletionStage<Void> remove(String address, RegistrationInfo info) {
-        return changeOwn(address, info, () -> own.remove(address, info));
+    CompletionStage<Void> remove(String address, RegistrationInfo info, Ordering ordering) {
+        return changeOwn(address, info, ordering, () -> own.remove(address, info));
     }
 
     /** An urgent update is dispatched before the stage completes, so a send from this node then sees the change. */
-    private CompletionStage<Void> changeOwn(String address, RegistrationInfo info, Runnable change) {
+    private CompletionStage<Void> changeOwn(String address, RegistrationInfo info, Ordering ordering, Runnable change) {
         return dispatcher.call(() -> {
             boolean wasEmpty = own.at(address).isEmpty();
             change.run();
@@ -83,7 +84,8 @@ final class Registrations {
             } else if (wantsAll && info.localOnly()) {
                 cache.discover(address);
             }
-            return info.localOnly() ? CompletableFuture.runAsync(() -> { }, dispatcher) : own.write(address, info);
+            return info.localOnly() ? CompletableFuture.runAsync(() -> { }, dispatcher)
+                    : own.write(address, info, ordering);
         });
     }
 
@@ -91,7 +93,7 @@ final class Registrations {
     CompletionStage<List<RegistrationInfo>> get(String address) {
         return dispatcher.call(() -> {
             List<Registration> unknown = new ArrayList<>();
-            return outage.withFallback(() -> client.get().registrations().get(address),
+            return outage.withFallback(() -> client.get().registrations().ordered(Ordering.URGENT).get(address),
                             () -> own.at(address).isEmpty() ? null : unknown)
                     .thenApply(rows -> answer(address, rows == unknown ? null : rows));
         });

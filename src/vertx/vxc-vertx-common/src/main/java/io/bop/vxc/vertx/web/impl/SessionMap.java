@@ -59,7 +59,8 @@ public final class SessionMap {
     }
 
     private <T> Future<T> send(Function<VxcMap, CompletionStage<T>> request) {
-        return Contexts.future(node.vertx(), node.inSession(client -> request.apply(client.map(name).direct())));
+        return Contexts.future(node.vertx(),
+                node.onData(0, (client, ordering) -> request.apply(client.map(name).direct().ordered(ordering))));
     }
 
     private static byte[] key(String id) {

@@ -1,0 +1,77 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.HeldLock;
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.vertx.config.VxcConfig;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import java.util.function.Consumer;
+
+/**
+ * Assigns calls to the {@linkplain Ordering lanes} of the node's send queue. Lock calls and registrations are urgent,
+ * and pass the unsent data calls of other contexts. Thread-safe; the methods describe the calling thread.
+ */
+final class CallOrder {
+    /** The lanes of callers that no single context identifies. */
+    private enum Group {
+        /** Application threads without a context, which may hand work to each other. */
+        THREADS,
+        /** Those threads, and the contexts without a verticle, which Vert.x creates for their results. */
+        OUTSIDE_VERTICLES,
+        /** Singleton verticles and their children, whose contexts a candidate does not know. */
+        SINGLETONS
+    }
+
+    private final ClusterNode node;
+    private final Host host;
+
+    CallOrder(ClusterNode node, Host host) {
+        this.node = node;
+        this.host = host;
+    }
+
+    /** Returns {@code null} on the manager's own threads, whose calls wait for those on which they depend. */
+    private Object laneOf(Context context) {
+        if (context != null) {
+            return host.unwrap(context);
+        }
+        return node.isDispatcher() || VxcClient.isIoThread() ? null : Group.THREADS;
+    }
+
+    /** @param session the only session in which a write may be sent, or 0 */
+    Ordering ofData(long session) {
+        Context context = Vertx.currentContext();
+        Object lane = laneOf(context);
+        boolean rejoins = node.config().onExpired() != VxcConfig.OnExpired.CLOSE;
+        Ordering ordering = (session == 0 && rejoins ? Ordering.ACROSS_SESSIONS : Ordering.SUBMISSION).in(lane);
+        if (lane == null) {
+            return ordering;
+        }
+        if (context != null && node.holders.isInSingleton(context)) {
+            return ordering.in(Group.SINGLETONS);
+        }
+        return context == null || context.deploymentID() == null ? ordering.in(Group.OUTSIDE_VERTICLES) : ordering;
+    }
+
+    Ordering ofCoordination() {
+        return Ordering.URGENT.in(laneOf(Vertx.currentContext()));
+    }
+
+    /** Returns an action that keeps the release of a lock behind the data calls of this caller, its holder. */
+    Consumer<HeldLock> ofHolder() {
+        Context context = Vertx.currentContext();
+        Object lane = context == null ? Group.OUTSIDE_VERTICLES : laneOf(context);
+        return lock -> lock.releaseBehind(lane);
+    }
+
+    /** The same for a candidate, whose singleton verticle holds the lock too. */
+    Consumer<HeldLock> ofLeader() {
+        return ofHolder().andThen(lock -> lock.releaseBehind(Group.SINGLETONS));
+    }
+
+    /** Precedes the release, which the holder may have left to another context. */
+    void releasing(HeldLock lock) {
+        lock.releaseBehind(laneOf(Vertx.currentContext()));
+    }
+}
