@@ -19,6 +19,7 @@ import io.bop.vxc.wire.Pair;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -51,6 +53,10 @@ final class SimulatedSites {
     Node primary;
     long term = 1;
     long nowMs = 1_000_000;
+    long seed = 1;
+    boolean tls; // each connection begins with a handshake
+    Resolver resolver = SimulatedSites::resolve; // an address other than loopback selects the node by its last byte
+    BiConsumer<String, Node> observer = (event, node) -> { }; // of "connect", "hello", "report" and "members"
     private final List<Wire> wires = new ArrayList<>();
     private long lastSession;
 
@@ -138,6 +144,11 @@ final class SimulatedSites {
                 host.equals(UNKNOWN_HOST) ? new InetAddress[0] : new InetAddress[] {InetAddress.getLoopbackAddress()});
     }
 
+    private Node nodeAt(InetSocketAddress address) {
+        InetAddress host = address.getAddress();
+        return nodes.get((host.isLoopbackAddress() ? address.getPort() : host.getAddress()[3]) - 1);
+    }
+
     long openConnections() {
         return wires.size();
     }
@@ -179,6 +190,7 @@ final class SimulatedSites {
         final Deque<Packet> toNode = new ArrayDeque<>();
         final Deque<Packet> toClient = new ArrayDeque<>();
         long endMs;
+        boolean greeting;
         boolean established;
         long maxStalenessMs;
         long epoch; // of the node at the last hello
@@ -190,6 +202,7 @@ final class SimulatedSites {
             connectedMs = nowMs + 2 * node.delayMs;
             endMs = backend == null ? connectedMs : Long.MAX_VALUE;
             front.connections++;
+            observer.accept("connect", front);
             wires.add(this);
         }
 
@@ -212,14 +225,22 @@ final class SimulatedSites {
                 maxStalenessMs = node.epoch == 0 ? 0 : m.number("max_staleness_ms");
                 epoch = node.epoch;
                 node.reportedTerm = m.number("unreachable_term");
+                observer.accept("hello", node);
+                if (node.reportedTerm == term) {
+                    observer.accept("report", node);
+                }
                 return node.hello();
             }
             if (epoch != node.epoch) {
                 endMs = nowMs + node.delayMs;
                 return error(VxcError.ENOTPRIMARY, "it is at " + primary.address());
             }
-            if (m.kind == Kind.PING || m.kind == Kind.MEMBER_LIST) {
-                return m.kind == Kind.PING ? new Message(Kind.PONG) : members();
+            if (m.kind == Kind.PING) {
+                return new Message(Kind.PONG);
+            }
+            if (m.kind == Kind.MEMBER_LIST) {
+                observer.accept("members", node);
+                return members();
             }
             if (!node.isPrimary() && (!frame.has(Frame.STALE) || maxStalenessMs != 0 && node.lagMs > maxStalenessMs)) {
                 return error(VxcError.ENOTPRIMARY, primary == null ? "no primary" : "it is at " + primary.address());
@@ -254,6 +275,10 @@ final class SimulatedSites {
 
         @Override
         public boolean finishConnect() throws IOException {
+            if (tls && !greeting && isSelected() && !node.refusing) {
+                greeting = true;
+                return false;
+            }
             established = isSelected() && !node.queuesHandshakes;
             if (established && node.refusing) {
                 throw new ConnectException("Connection refused");
@@ -263,7 +288,7 @@ final class SimulatedSites {
 
         @Override
         public boolean isGreeting() {
-            return !established && node.queuesHandshakes;
+            return !established && (greeting || node.queuesHandshakes);
         }
 
         @Override
@@ -319,13 +344,13 @@ final class SimulatedSites {
         private boolean woken = true;
 
         Client(List<Node> given, ClusterMemory memory) {
-            Random random = new Random(1);
+            Random random = new Random(seed);
             this.memory = memory;
             core = new Core("test", bytes("space"), 20_000, random, this);
             router = new Router(given.stream().map(node -> Endpoint.parse(node.address()).get(0))
                     .collect(Collectors.toList()), false, random, memory);
-            connection = new Connection(core, router, (address, host) -> new Wire(nodes.get(address.getPort() - 1)),
-                    SimulatedSites::resolve, tasks::add);
+            connection = new Connection(core, router, (address, host) -> new Wire(nodeAt(address)), resolver,
+                    tasks::add);
             memory.addObserver(() -> woken = true);
             clients.add(this);
         }
