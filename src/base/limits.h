@@ -155,8 +155,9 @@
 /* ms that a ping may be unanswered before scouts look for a newer epoch: a WAN round trip */
 #define VXC_CLIENT_SCOUT_AFTER_MS 250u
 /* ms between the hellos of a scout, and between polls of the scouts' sockets. Both add to the time
- * of a site failover, of which the server needs about 1,100. */
-#define VXC_CLIENT_SCOUT_HELLO_MS 200u
+ * of a site failover, of which the server needs about 1,100. The first doubles after
+ * VXC_CLIENT_SEARCH_EAGER_MS. */
+#define VXC_CLIENT_SCOUT_HELLO_MS 100u
 #define VXC_CLIENT_SCOUT_TURN_MS  20u
 /* scouts of all clients of a process. Each takes two descriptors and a TLS handshake; together they
  * use a quarter of the usual descriptor limit of 1,024. */

@@ -54,6 +54,7 @@ struct vxc_scouts {
     uint64_t turn_ms;
     size_t count;
     struct vxc_client *list[VXC_ROUTER_PLACES_MAX]; /* owned; used only by this client's driver */
+    uint64_t reported_ms[VXC_ROUTER_PLACES_MAX];    /* of each one's last hello reply; 0 = none */
 };
 
 /* Abandoned connections that stay open (parking.c). */

@@ -209,6 +209,12 @@ size_t vxc_router_turn(const struct vxc_router *router, size_t addresses)
     return router->places[router->at].turn % addresses;
 }
 
+bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms)
+{
+    return router->search_began_ms != 0 &&
+           now_ms - router->search_began_ms >= VXC_CLIENT_SEARCH_EAGER_MS;
+}
+
 /* From min to max. Spreads the clients of a node that has ended, guards nothing. */
 static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
 {
@@ -477,12 +483,10 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
 
 static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
 {
-    uint64_t times = 1;
+    const uint64_t times = vxc_router_is_slowed(router, now_ms) ? VXC_CLIENT_SEARCH_LAZY_TIMES : 1;
 
     if (router->search_began_ms == 0) {
         router->search_began_ms = now_ms;
-    } else if (now_ms - router->search_began_ms >= VXC_CLIENT_SEARCH_EAGER_MS) {
-        times = VXC_CLIENT_SEARCH_LAZY_TIMES;
     }
     return chance(router, times * VXC_CLIENT_SEARCH_MS_MIN, times * VXC_CLIENT_SEARCH_MS_MAX);
 }

@@ -93,6 +93,8 @@ uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent);
 uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last);
 /* Which address of the place to try first, of so many. */
 size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
+/* Whether the search has taken so long that the nodes are polled less often. */
+bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms);
 /* Is there another place to go to? */
 bool vxc_router_has_others(const struct vxc_router *router);
 

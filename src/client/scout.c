@@ -85,7 +85,7 @@ static void add_scout(struct vxc_client *client, const struct vxc_endpoint *endp
 
     if (atomic_fetch_add(&process_scouts, 1) < VXC_CLIENT_SCOUTS_MAX &&
         vxc_client_create_scout(client, endpoint, &scouts->list[scouts->count]) == 0) {
-        scouts->count++;
+        scouts->reported_ms[scouts->count++] = 0;
     } else {
         atomic_fetch_sub(&process_scouts, 1);
     }
@@ -110,15 +110,12 @@ static void add_scouts(struct vxc_client *client)
 
 /* ---- reports ---- */
 
-/* Returns true if the scout has a new hello reply from a node that the client can use. */
-static bool take_report(struct vxc_client *client, struct vxc_client *scout)
+/* Takes the scout's new hello reply. Returns true if the client can use that node. */
+static bool take_report(struct vxc_client *client, const struct vxc_client *scout)
 {
     const struct vxc_server *server = vxc_core_server(scout->core);
     struct vxc_router *router = &client->router;
 
-    if (!vxc_core_take_report(scout->core)) {
-        return false;
-    }
     if (vxc_cluster_id_is_set(router->cluster_id)) {
         if (memcmp(server->cluster_id, router->cluster_id, sizeof router->cluster_id) != 0 ||
             vxc_core_epoch(scout->core) < vxc_router_epoch(router)) {
@@ -129,6 +126,24 @@ static bool take_report(struct vxc_client *client, struct vxc_client *scout)
     }
     return server->primary ||
            !(vxc_core_needs_primary(client->core) || vxc_core_is_searching(client->core));
+}
+
+/* Returns true if the scout has found a node that the client can use. */
+static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms)
+{
+    struct vxc_client *scout = client->scouts.list[index];
+    uint64_t *reported_ms = &client->scouts.reported_ms[index];
+
+    if (vxc_router_is_slowed(&client->router, now_ms) &&
+        now_ms < *reported_ms + 2 * VXC_CLIENT_SCOUT_HELLO_MS) {
+        return false; /* its next hello waits too */
+    }
+    (void)vxc_client_dispatch(scout); /* it has no callbacks to count */
+    if (!vxc_core_take_report(scout->core)) {
+        return false;
+    }
+    *reported_ms = now_ms;
+    return take_report(client, scout);
 }
 
 const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
@@ -150,8 +165,7 @@ const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
     scouts->turn_ms =
         now_ms + (scouts->count > 0 ? VXC_CLIENT_SCOUT_TURN_MS : VXC_CLIENT_RECONNECT_MS_MAX);
     for (size_t i = 0; i < scouts->count; i++) {
-        (void)vxc_client_dispatch(scouts->list[i]); /* it has no callbacks to count */
-        if (take_report(client, scouts->list[i]) && found == NULL) {
+        if (drive_scout(client, i, now_ms) && found == NULL) {
             found = vxc_router_place(&scouts->list[i]->router);
         }
     }
