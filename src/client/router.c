@@ -204,6 +204,15 @@ uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
                : UINT64_MAX;
 }
 
+uint64_t vxc_router_scout_attempt_ms(const struct vxc_router *router,
+                                     const struct vxc_router *scout)
+{
+    const uint64_t ms = (uint64_t)VXC_CLIENT_SCOUT_CONNECT_MS
+                        << vxc_min_u64(scout->places[scout->at].failures, 4);
+
+    return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
+}
+
 size_t vxc_router_turn(const struct vxc_router *router, size_t addresses)
 {
     return router->places[router->at].turn % addresses;

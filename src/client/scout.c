@@ -138,6 +138,7 @@ static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms
         now_ms < *reported_ms + 2 * VXC_CLIENT_SCOUT_HELLO_MS) {
         return false; /* its next hello waits too */
     }
+    scout->router.attempt_ms_max = vxc_router_scout_attempt_ms(&client->router, &scout->router);
     (void)vxc_client_dispatch(scout); /* it has no callbacks to count */
     if (!vxc_core_take_report(scout->core)) {
         return false;

@@ -166,7 +166,10 @@ public final class Limits {
      * failover takes, and doubles after {@link #SEARCH_EAGER_MS}.
      */
     public static final int PROBE_INTERVAL_MS = 100;
-    /** Connect timeout of a probe, in milliseconds: five round trips to a distant site. It doubles after a failure. */
+    /**
+     * Connect timeout of a probe, in milliseconds: five round trips to a distant site. It doubles after a failure, up
+     * to {@link #CONNECT_MS_ALONE}.
+     */
     public static final int PROBE_TIMEOUT_MS = 1000;
     /**
      * Milliseconds until a client with a staleness limit returns to its first endpoint, which bounds the rate of its

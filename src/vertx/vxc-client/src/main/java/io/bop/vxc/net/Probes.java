@@ -95,7 +95,7 @@ final class Probes {
             int doublings = Math.min(router.isProxy(endpoint) ? timeouts : failures, 4);
             long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << doublings, Limits.GREET_MS_MAX);
             tlsDueMs = nowMs + timeoutMs;
-            dueMs = nowMs + Math.min(timeoutMs, core.attemptCapMs());
+            dueMs = nowMs + Math.min(timeoutMs, Math.min(Limits.CONNECT_MS_ALONE, core.attemptCapMs()));
             InetSocketAddress address = new InetSocketAddress(found[failures % found.length], endpoint.port);
             entry = kept.open(endpoint, address, revision, nowMs);
             link = entry.link;
