@@ -147,7 +147,7 @@
 /* ms between two looks at the list of members */
 #define VXC_CLIENT_MEMBERS_MS 30000u
 /* clusters whose highest epoch a client remembers; its cluster changes only with a restore */
-#define VXC_CLIENT_CLUSTERS_MAX 8u
+#define VXC_CLIENT_CLUSTERS_MAX 16u
 /* ms after the primary's connection ended during which other sites are tried only if a redirect
  * names them: a wrong guess costs two WAN round trips, and the nearby members know the successor
  * sooner. Well below an election timeout. */
