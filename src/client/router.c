@@ -121,6 +121,24 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
     }
 }
 
+void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
+                           size_t count)
+{
+    struct vxc_endpoint endpoint;
+
+    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
+    for (size_t i = 0; i < count; i++) {
+        if (read_address(addresses[i], &endpoint)) {
+            const size_t at = find_or_add(router, &endpoint);
+
+            if (at == router->count) {
+                vxc_router_learn(router, addresses, count);
+                return;
+            }
+        }
+    }
+}
+
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
                             const bool *remote, size_t count)
 {

@@ -165,7 +165,11 @@ void vxc_router_note_failure(struct vxc_router *router, int why, const char *rea
 /* Replaces the learned places by these members. Addresses that cannot be read, and those for which
  * there is no room, are left out. */
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count);
-/* Call it after vxc_router_learn(). remote[i]: that member is in another site than the node that
+/* The same for the list of a follower, which may be outdated: addresses are dropped only to make
+ * space. */
+void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
+                           size_t count);
+/* Call it after either of them. remote[i]: that member is in another site than the node that
  * sent the list. */
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
                             const bool *remote, size_t count);

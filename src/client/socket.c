@@ -127,7 +127,11 @@ void vxc_socket_on_members(void *data, const struct vxc_slice *addresses, size_t
 {
     struct vxc_client *client = data;
 
-    vxc_router_learn(&client->router, addresses, count);
+    if (vxc_core_server(client->core)->primary) {
+        vxc_router_learn(&client->router, addresses, count);
+    } else {
+        vxc_router_learn_more(&client->router, addresses, count);
+    }
     vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
 }
 
