@@ -357,7 +357,7 @@ public final class Connection {
             return;
         }
         resolving = false;
-        namesAreSilent = false;
+        namesAreSilent &= SystemResolver.isNumeric(place.host);
         addresses = found;
         left = found.length;
         next = router.turn() % found.length;

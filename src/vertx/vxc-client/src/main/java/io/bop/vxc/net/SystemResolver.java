@@ -20,7 +20,7 @@ final class SystemResolver implements Resolver {
 
     @Override
     public CompletionStage<InetAddress[]> resolve(String host) {
-        if (host.indexOf(':') >= 0 || host.chars().allMatch(c -> c == '.' || c >= '0' && c <= '9')) {
+        if (isNumeric(host)) {
             return lookUp(host);
         }
         try {
@@ -30,6 +30,11 @@ final class SystemResolver implements Resolver {
             none.completeExceptionally(e);
             return none;
         }
+    }
+
+    /** Whether the host is an IP address, which needs no name server. */
+    static boolean isNumeric(String host) {
+        return host.indexOf(':') >= 0 || host.chars().allMatch(c -> c == '.' || c >= '0' && c <= '9');
     }
 
     private CompletableFuture<InetAddress[]> start(String host) {
