@@ -135,7 +135,7 @@ final class Patience {
     private long patienceMs(Phase phase) {
         long aloneMs = Math.min(3 * Math.max(pingIntervalMs, 1), Limits.SILENCE_MS_ALONE);
         if (session.isOpen()) { // after packet loss, a new connection is faster than TCP's retransmission backoff
-            long silenceMs = phase == Phase.HELLO ? aloneMs : Math.max(session.leaseMs() / 2, Limits.SILENCE_MS);
+            long silenceMs = Math.max(session.leaseMs() / 2, Limits.SILENCE_MS);
             aloneMs = Math.min(aloneMs, Math.min(session.leaseMs(), silenceMs));
         }
         if (phase == Phase.HELLO && helloMs != NEVER) {
