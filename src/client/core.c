@@ -375,7 +375,7 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     core->members_due_ms = UINT64_MAX;
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';
-    core->session_id = 0;
+    core->session_id = core->members_id = 0;
     /* A hello creates its namespace and discloses the token, and a learned address may lead to a
      * different cluster. Such an address gets a hello with neither first. */
     core->probing = core->options.router != NULL && vxc_router_is_learned(core->options.router) &&

@@ -4,6 +4,8 @@
  * epoch. After that, the remaining steps share one round trip (vxc_core_request_session()). */
 #include "client/core_internal.h"
 
+#include "base/planted.h"
+
 #include <stdio.h>
 
 #define FEATURE_CLUSTER_ID   128u  /* see vxc_core_on_hello_event() */
@@ -97,10 +99,21 @@ static bool must_look_further(struct vxc_core *core)
     return must;
 }
 
-static int redirect(struct vxc_core *core, struct vxc_error *err)
+int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err)
 {
     core->hello_redirected = true;
     return vxc_core_not_primary(core, err);
+}
+
+/* A follower that knows no primary may be partitioned, and the client may have no other address.
+ * If it names a primary, the client saves the round trip and gets the list there. */
+static bool needs_members(const struct vxc_core *core)
+{
+    const struct vxc_router *router = core->options.router;
+
+    return router != NULL && !router->fixed && !router->has_members &&
+           core->options.on_members != NULL && !core->provisional &&
+           core->primary_address[0] == '\0' && !VXC_PLANTED(search_ignores_members);
 }
 
 bool vxc_core_may_keep(const struct vxc_core *core)
@@ -128,7 +141,7 @@ static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_err
     if (is_follower && (core->provisional || (core->primary_address[0] != '\0' &&
                                               !core->options.router->primary.is_unreachable &&
                                               core->options.router->redirect.failure[0] == '\0'))) {
-        return redirect(core, err);
+        return vxc_core_redirect(core, err);
     }
     if (core->options.is_scout && core->provisional) { /* its endpoint may be a learned one */
         return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
@@ -178,7 +191,11 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     core->refused_ms = 0;
     core->authenticated = h->user.size > 0;
     if (must_look_further(core)) {
-        return redirect(core, err);
+        if (!needs_members(core)) {
+            return vxc_core_redirect(core, err);
+        }
+        vxc_core_ask_members(core, now_ms); /* the response ends this attempt */
+        return 0;
     }
     if (core->session.wanted) {
         return vxc_core_begin_session(core, now_ms);

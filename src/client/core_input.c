@@ -375,7 +375,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
         vxc_core_note_life(core, core->members_end, false, now_ms);
         core->members_id = 0;
         on_members(core, &m);
-        return 0;
+        return core->state == VXC_CORE_HELLO ? vxc_core_redirect(core, err) : 0;
     }
     if (frame->request_id == core->session.grace_id && core->session.grace_id != 0) {
         vxc_core_on_grace_reply(core, &m);

@@ -320,6 +320,8 @@ void vxc_core_enter(struct vxc_core *core);
 void vxc_core_send_hello(struct vxc_core *core);
 int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
+/* Ends the handshake with a node that is not the primary. Returns VXC_ENOTPRIMARY. */
+int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
 /* The node repeats its hello reply as an event when the cluster gets its id or a feature. */
 int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);

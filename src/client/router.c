@@ -156,6 +156,7 @@ void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *a
     }
     router->layout = remote_count > 0 ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
     router->has_nearby = count - remote_count > 1;
+    router->has_members = true;
 }
 
 void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site)
@@ -377,7 +378,7 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
     router->count = router->given_count;
     router->layout = VXC_LAYOUT_UNKNOWN;
-    router->is_direct = false;
+    router->is_direct = router->has_members = false;
     router->primary.term = 0;
     vxc_redirect_clear(&router->redirect);
     return 0;

@@ -69,6 +69,7 @@ struct vxc_router {
     struct vxc_epochs epochs;
     struct vxc_endpoint outdated; /* the last node that responded was here, … */
     uint64_t outdated_epoch;      /* … in this lower epoch; 0: it was usable */
+    bool has_members;             /* a member list of this cluster has arrived */
     enum vxc_layout layout;       /* from the last member list, or guessed from a hello reply */
     bool has_nearby;              /* the site of the node that sent it has other members */
     bool was_found;               /* the current place has served */
