@@ -159,8 +159,8 @@
  * VXC_CLIENT_SEARCH_EAGER_MS. */
 #define VXC_CLIENT_SCOUT_HELLO_MS 100u
 #define VXC_CLIENT_SCOUT_TURN_MS  20u
-/* ms for a scout's connection to be accepted: five round trips to a distant site. It doubles with
- * each failure, up to VXC_CLIENT_CONNECT_MS_ALONE. */
+/* ms for a scout's connection to be accepted, and for its hello: five round trips to a distant
+ * site. It doubles with each failure, up to VXC_CLIENT_CONNECT_MS_ALONE. */
 #define VXC_CLIENT_SCOUT_CONNECT_MS 1000u
 /* scouts of all clients of a process. Each takes two descriptors and a TLS handshake; together they
  * use a quarter of the usual descriptor limit of 1,024. */

@@ -225,7 +225,7 @@ int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_en
     options.endpoints = text;
     rv = create(&options, client, scout, &err);
     if (rv == 0) {
-        (*scout)->router.fixed = true;
+        (*scout)->router.fixed = (*scout)->router.is_scout = true;
         vxc_router_pin(&(*scout)->router, client->router.cluster_id);
     }
     return rv;

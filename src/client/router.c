@@ -218,6 +218,9 @@ uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent)
 
 uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
 {
+    if (router->is_scout) { /* a new connection may succeed long before TCP retransmits */
+        return vxc_router_connect_ms(router, true);
+    }
     return !is_last || vxc_router_has_others(router)
                ? patience_ms(router, VXC_CLIENT_HELLO_MS, true)
                : UINT64_MAX;

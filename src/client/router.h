@@ -53,6 +53,7 @@ struct vxc_router {
     size_t count;
     size_t at;                /* the place of the connection, or of the next one */
     bool fixed;               /* only those that were given; may be set at any time */
+    bool is_scout;            /* of a scout (scout.c), which has only one place */
     uint64_t search_began_ms; /* 0: a primary was found last */
     uint64_t attempt_ms_max;  /* limits each timeout below; may be set at any time; 0 = none */
     uint32_t random;
