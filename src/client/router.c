@@ -496,8 +496,9 @@ void vxc_router_found(struct vxc_router *router)
 void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
 {
     struct vxc_router_place *place = &router->places[router->at];
-    uint64_t delay_ms = (uint64_t)VXC_CLIENT_RECONNECT_MS_MIN
-                        << (place->failures < 6 ? place->failures : 6);
+    const uint64_t first_ms =
+        router->is_scout ? VXC_CLIENT_SCOUT_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
+    uint64_t delay_ms = first_ms << (place->failures < 6 ? place->failures : 6);
 
     /* Where nobody answers, the next attempt costs time again: the others come first. */
     if ((silent && vxc_router_has_others(router)) || delay_ms > VXC_CLIENT_RECONNECT_MS_MAX) {
