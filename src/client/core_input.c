@@ -298,7 +298,8 @@ static void on_members(struct vxc_core *core, const struct vxc_message *m)
         remote[i] = !vxc_slice_equal(sites[i], own_site);
     }
     if (core->options.router != NULL && count > 0) {
-        vxc_router_learn_sites(core->options.router, addresses, remote, count);
+        vxc_router_learn_sites(core->options.router, addresses, remote, count,
+                               core->server.primary);
     }
 }
 

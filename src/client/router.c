@@ -140,8 +140,10 @@ void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *ad
 }
 
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
-                            const bool *remote, size_t count)
+                            const bool *remote, size_t count, bool from_primary)
 {
+    const bool keeps_sites =
+        !from_primary && router->has_members && router->layout == VXC_LAYOUT_SITES;
     size_t remote_count = 0;
 
     for (size_t i = 0; i < count; i++) {
@@ -154,7 +156,7 @@ void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *a
         }
         remote_count += remote[i];
     }
-    router->layout = remote_count > 0 ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
+    router->layout = remote_count > 0 || keeps_sites ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
     router->has_nearby = count - remote_count > 1;
     router->has_members = true;
 }

@@ -172,9 +172,9 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
 void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
                            size_t count);
 /* Call it after either of them. remote[i]: that member is in another site than the node that
- * sent the list. */
+ * sent the list. A follower's list may be outdated, so it cannot reduce the layout to one site. */
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
-                            const bool *remote, size_t count);
+                            const bool *remote, size_t count, bool from_primary);
 /* The site in a hello reply. Until a member list arrives, a named site implies several sites. */
 void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site);
 /* Learns one more "host:port", if it is valid and fits. */

@@ -143,7 +143,7 @@ static struct vxc_message reply_to(const struct link *link, const struct vxc_mes
     if (request->kind == VXC_KIND_PING) {
         return (struct vxc_message){.kind = VXC_KIND_PONG};
     }
-    if (link->node != network.primary) {
+    if (link->node != network.primary && request->kind != VXC_KIND_COUNTER_GET) { /* stale */
         return (struct vxc_message){
             .kind = VXC_KIND_ERROR_REPLY,
             .error_reply = {.code = VXC_ENOTPRIMARY, .message = vxc_slice_of_string("no primary")}};
@@ -295,6 +295,16 @@ void network_submit_write(void)
     struct vxc_request request = vxc_request(VXC_CALL_COUNTER_ADD);
 
     request.name = vxc_text("c");
+    assert_int_equal(vxc_client_submit(world.client, &request, NULL, ignore_reply), 0);
+    world.is_woken = true;
+}
+
+void network_submit_stale_read(void)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_COUNTER_GET);
+
+    request.name = vxc_text("c");
+    request.flags = VXC_REQUEST_STALE;
     assert_int_equal(vxc_client_submit(world.client, &request, NULL, ignore_reply), 0);
     world.is_woken = true;
 }

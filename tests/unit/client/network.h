@@ -60,6 +60,7 @@ void network_free(void);
 /* `endpoints` lists node numbers, as in "1,3". */
 void network_start_client(const char *endpoints, bool wants_session);
 void network_submit_write(void);
+void network_submit_stale_read(void);
 void network_pass(uint64_t ms);
 void network_close_connections(unsigned node);
 void network_announce_members(unsigned node);

@@ -226,6 +226,8 @@ static bool step(struct run *r, const char *const *w)
         network_start_client(w[1], is(w[2], "session"));
     } else if (is(w[0], "write")) {
         network_submit_write();
+    } else if (is(w[0], "read")) {
+        network_submit_stale_read();
     } else if (is(w[0], "elect")) {
         r->network->term++;
         r->network->primary = number(w[1]);

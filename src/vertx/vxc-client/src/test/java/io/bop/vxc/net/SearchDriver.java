@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 import io.bop.vxc.core.ClusterMemory;
 import io.bop.vxc.net.SimulatedSites.Client;
 import io.bop.vxc.net.SimulatedSites.Node;
+import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -73,6 +75,9 @@ final class SearchDriver {
                 break;
             case "write":
                 client.startWrite();
+                break;
+            case "read":
+                client.submit(new Message(Kind.COUNTER_GET, (Object) new byte[] {'c'}), true);
                 break;
             case "elect":
                 world.term++;
