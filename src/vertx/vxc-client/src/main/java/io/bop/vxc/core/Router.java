@@ -61,6 +61,7 @@ public final class Router implements ClusterCheck {
     private final ClusterMemory memory;
     private byte[] clusterId = new byte[16];
     private volatile AtomicLong epoch = new AtomicLong(); // the highest seen in that cluster
+    private long verifiedEpoch = 1; // the highest that this client has seen itself; other clients share the above
     private String outdated = ""; // describes a node in a lower epoch, until one serves
     private boolean knowsMembers;
     private boolean proxied; // the latest member list came from a configured endpoint that is not in it
@@ -322,6 +323,7 @@ public final class Router implements ClusterCheck {
             places.subList(givenCount, places.size()).removeIf(place -> place != at);
             clusterId = reported;
             epoch = memory.epochOf(reported);
+            verifiedEpoch = 1;
             redirect.clear();
             outdated = "";
             reachability.clusterChanged();
@@ -331,6 +333,12 @@ public final class Router implements ClusterCheck {
         }
         verifyEpoch(endpoint, reportedEpoch);
         reachability.direct |= learned;
+        if (reportedEpoch > verifiedEpoch) { // the delays and the redirect describe the cluster before the failover
+            verifiedEpoch = reportedEpoch;
+            places.forEach(place -> place.dueMs = 0);
+            searchBeganMs = NEVER;
+            redirect.clear();
+        }
         memory.raise(epoch, Math.max(reportedEpoch, 1));
     }
 
