@@ -284,6 +284,11 @@ void network_start_client(const char *endpoints, bool wants_session)
     world.is_woken = true;
 }
 
+void network_limit_staleness(void)
+{
+    vxc_client_max_staleness(world.client, 1000);
+}
+
 static void ignore_reply(void *data, const struct vxc_reply *reply)
 {
     (void)data;

@@ -59,6 +59,7 @@ void network_free(void);
 
 /* `endpoints` lists node numbers, as in "1,3". */
 void network_start_client(const char *endpoints, bool wants_session);
+void network_limit_staleness(void);
 void network_submit_write(void);
 void network_submit_stale_read(void);
 void network_pass(uint64_t ms);

@@ -224,6 +224,9 @@ static bool step(struct run *r, const char *const *w)
         r->network->uses_tls = true;
     } else if (is(w[0], "client")) {
         network_start_client(w[1], is(w[2], "session"));
+        if (is(w[2], "staleness")) {
+            network_limit_staleness();
+        }
     } else if (is(w[0], "write")) {
         network_submit_write();
     } else if (is(w[0], "read")) {

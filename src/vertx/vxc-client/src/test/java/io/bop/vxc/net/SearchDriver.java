@@ -71,6 +71,8 @@ final class SearchDriver {
                 client = world.new Client(nodes(words[1]), new ClusterMemory());
                 if (words.length > 2 && words[2].equals("session")) {
                     client.openSession();
+                } else if (words.length > 2 && words[2].equals("staleness")) {
+                    client.core.setMaxStalenessMs(1000);
                 }
                 break;
             case "write":
