@@ -33,6 +33,10 @@ class Trial:
         return Tenant([*self.machines.client_prefix(place), self._cluster.tenant_program(), self._endpoints], load,
                       self._cluster.environment, Path(self.ctx.work, "%s-%s.out" % (load.name, load.mode)))
 
+    def current_primary_process(self) -> subprocess.Popen:
+        """A load may have moved the primary since the start."""
+        return self._cluster.processes()[self._cluster.leader_index()]
+
     def observe(self, *others: Tenant, repeat: Callable[[], None] = lambda: None) -> Result:
         """The sessions of `others` count too. Calls `repeat` five times per second."""
         self.begun = time.monotonic()
@@ -90,7 +94,8 @@ def _black_hole(t: Trial) -> Result:
     return t.observe()
 
 
-def _overload(t: Trial, factor: int) -> Result:
+def limited_peak(t: Trial) -> float:
+    """Limits all disks to 10 MB/s, and returns the rate of heavy writes that the cluster then serves."""
     for machine in t.machines.members:
         machine.limit_disk(bytes_per_s=10_000_000)
     probe = t.start(HEAVY._replace(mode="saturate", rate=0))
@@ -99,6 +104,11 @@ def _overload(t: Trial, factor: int) -> Result:
     probe.process.kill()
     if peak == 0:
         raise BenchError("cannot measure the peak throughput: no write succeeded")
+    return peak
+
+
+def _overload(t: Trial, factor: int) -> Result:
+    peak = limited_peak(t)
     heavy = t.start(HEAVY._replace(rate=round(factor * peak)))
     result = t.observe(heavy)
     goodput = heavy.record().goodput(t.begun + t.seconds / 2, t.ended)  # the queues have filled by then

@@ -14,7 +14,7 @@ from pathlib import Path
 import pictures
 from figures import count, digits, table
 from published import Data
-from sections import availability, capacity, cluster, large_state, scale, sites, traffic, vertx, web_sessions
+from sections import availability, capacity, cluster, large_state, recovery, scale, sites, traffic, vertx, web_sessions
 
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
@@ -24,7 +24,7 @@ RESTARTED = {"ours, drainMs": "vertx-cluster, `drainMs` 500", **TRAFFIC, traffic
 PAGE = "reference/performance.md"
 SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "traffic", "growth", "scale",
            "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable",
-           "availability", "large_state", "web_sessions"]
+           "availability", "recovery", "large_state", "web_sessions"]
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -97,6 +97,7 @@ def _sources(data: Data) -> str:
 TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx,
           "scale": _scale, "tls": _tls, "impact": _impact, "sources": _sources,
           "availability": lambda data: availability.render(data["availability"]),
+          "recovery": lambda data: recovery.render(data["recovery"]),
           "large_state": lambda data: large_state.render(data["large_state"]),
           "capacity": lambda data: capacity.put_table(data["capacity"]),
           "restarts": lambda data: traffic.restart_table(data["traffic"], RESTARTED),

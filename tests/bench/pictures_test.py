@@ -50,6 +50,12 @@ class Availability(unittest.TestCase):
         self.assertEqual(record.goodput(10, 20), 0.2)
         self.assertEqual((record.longest_wait(18, 19), record.longest_wait(10, 12)), (1, 5))
 
+    def test_recovery_ends_after_the_last_late_or_failed_request(self) -> None:
+        text = "ready 10s\nok 1 11s\nok 2 14s\nok 3 13s\nok 4 14s\n"
+        record = Record(text.replace("s", "000000000"), rate=1)
+        self.assertEqual([record.recovery(*span, 0.5) for span in ((10, 12), (10, 15), (13, 15), (10, 17))],
+                         [1, 3, 0, 7])
+
 
 def _raw_results() -> dict[str, dict]:
     """Made-up results in the shape that each published section's measure() returns, with all peers."""
@@ -70,6 +76,9 @@ def _raw_results() -> dict[str, dict]:
                     "kernel": "", "filesystem": "", "valkey": ""},
         "availability": {f"{name} {system}": {"pause_s": 1.0, "failed": 0, "doubts": 0}
                          for name, row in sections.availability.ROWS.items() for system in ("ours", *row.peers)},
+        "recovery": {f"{name} {system}": result | {"observed_s": 20} for system in ("ours", "etcd")
+                     for name, result in (("pause", {"recovery_s": 1.0, "failed": 0}),
+                                          ("overload-handover", {"pause_s": 20, "peak": 1, "before_percent": 0}))},
         "large_state": {f"{row} {system}": result for row in ["fill-2", "fill-10", *sections.large_state.ROWS]
                         for system, result in (("ours", limited), ("etcd", {"outage": "OOM-killed"}))},
         "throughput": {row.name: pair for row in sections.throughput.ROWS},

@@ -14,14 +14,15 @@ def check(ctx: Any, names: list[str]) -> None:
         programs.append("test-programs/valkey_load")
     if "cluster" in names:
         programs += ["test-programs/%s_load" % peer for peer in ("etcd", "zookeeper") if peer in ctx.peers]
-    if "availability" in names:
+    if {"availability", "recovery"} & set(names):
         programs += ["test-programs/switch", "test-programs/vxc_tenant"]
-        programs += ["test-programs/zookeeper_tenant"] if "zookeeper" in ctx.peers else []
+    if "availability" in names and "zookeeper" in ctx.peers:
+        programs.append("test-programs/zookeeper_tenant")
     if "large_state" in names:
         programs.append("test-programs/vxc_tenant")
     for name in programs:
         ctx.program(name)
-    for name in ("sites", "idle", "availability", "large_state"):
+    for name in ("sites", "idle", "availability", "recovery", "large_state"):
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
     if {"vertx", "traffic", "web_sessions", "growth", "portable"} & set(names) and shutil.which("mvn") is None:

@@ -66,6 +66,8 @@ static size_t send_due(const struct tenant *t, const char *mode, size_t sent, ui
                 tenant_on_reply(sent, false);
             } else if (strcmp(mode, "get") == 0) {
                 tenant_get(t, sent);
+            } else if (strcmp(mode, "replace") == 0 && sent >= t->keys) {
+                tenant_replace(t, sent);
             } else {
                 tenant_put(t, sent, 0);
             }

@@ -1,5 +1,5 @@
-/* The clients of the sections availability and large_state. tenant.c is linked with one system's
- * implementation of the functions below; peers/etcd/tenant is the same program for etcd.
+/* The clients of the sections availability, recovery and large_state. tenant.c is linked with one
+ * system's implementation of the functions below; peers/etcd/tenant is the same program for etcd.
  *
  *   PROGRAM HOST:PORT,… NAME MODE SESSIONS RATE SIZE KEYS TTL_SECONDS
  *
@@ -9,6 +9,7 @@
  *   put       RATE puts per second of SIZE bytes to KEYS keys, whatever their latency
  *   saturate  the same with TENANT_PIPELINE puts in flight
  *   hold      as put, while it holds a lock
+ *   replace   as put, but once a key exists, each write returns the previous value
  *   fill      writes each key once
  *   get       RATE gets per second of random keys, which must exist
  *   update    RATE puts per second to random keys
@@ -52,8 +53,9 @@ struct tenant {
 void tenant_open(const struct tenant *tenant, size_t session);
 void tenant_watch(void);
 void tenant_lock(void);
-/* Both call tenant_on_reply() exactly once, from any thread. ttl_ms 0 = none. */
+/* These call tenant_on_reply() exactly once, from any thread. ttl_ms 0 = none. */
 void tenant_put(const struct tenant *tenant, size_t number, uint64_t ttl_ms);
+void tenant_replace(const struct tenant *tenant, size_t number);
 void tenant_get(const struct tenant *tenant, size_t number);
 /* Called every second. */
 void tenant_check_sessions(const struct tenant *tenant);

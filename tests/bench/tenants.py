@@ -47,6 +47,12 @@ class Record:
         """Of the requests that were due in that time."""
         return sum(number not in self.successes for number in self._due(begin, end))
 
+    def recovery(self, begin: float, end: float, wait_s: float) -> float:
+        """The time from `begin` after which each of the same requests succeeded within `wait_s`."""
+        late = (number for number in self._due(begin, end)
+                if self.successes.get(number, math.inf) > self.ready + number / self.rate + wait_s)
+        return max((self.ready + (number + 1) / self.rate - begin for number in late), default=0.0)
+
     def longest_wait(self, begin: float, end: float) -> float:
         """Of the same requests. A failure counts as the timeout."""
         return max(min(self.successes.get(number, math.inf) - self.ready - number / self.rate, TIMEOUT_S)

@@ -60,7 +60,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
     tenant_on_reply((uintptr_t)data, reply->code == 0);
 }
 
-static void on_get(void *data, const struct vxc_reply *reply)
+static void on_value(void *data, const struct vxc_reply *reply)
 {
     tenant_on_reply((uintptr_t)data, reply->code == 0 && reply->found);
 }
@@ -80,18 +80,31 @@ static void submit(const struct tenant *tenant, size_t number, struct vxc_reques
     }
 }
 
+static struct vxc_bytes value_of(const struct tenant *tenant, size_t number)
+{
+    return vxc_bytes(tenant->value + number * tenant->size % TENANT_VALUES, tenant->size);
+}
+
 void tenant_put(const struct tenant *tenant, size_t number, uint64_t ttl_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_PUT);
 
-    request.value = vxc_bytes(tenant->value + number * tenant->size % TENANT_VALUES, tenant->size);
+    request.value = value_of(tenant, number);
     request.ttl_ms = ttl_ms;
     submit(tenant, number, request, on_put);
 }
 
+void tenant_replace(const struct tenant *tenant, size_t number)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_MAP_REPLACE);
+
+    request.value = value_of(tenant, number);
+    submit(tenant, number, request, on_value);
+}
+
 void tenant_get(const struct tenant *tenant, size_t number)
 {
-    submit(tenant, number, vxc_request(VXC_CALL_MAP_GET), on_get);
+    submit(tenant, number, vxc_request(VXC_CALL_MAP_GET), on_value);
 }
 
 void tenant_check_sessions(const struct tenant *tenant)

@@ -44,6 +44,13 @@ void tenant_lock(void)
     tenant_fail("lock", "not implemented for ZooKeeper");
 }
 
+void tenant_replace(const struct tenant *tenant, size_t number)
+{
+    (void)tenant;
+    (void)number;
+    tenant_fail("replace", "ZooKeeper's writes do not return the previous value");
+}
+
 void tenant_get(const struct tenant *tenant, size_t number)
 {
     (void)tenant;

@@ -2,6 +2,7 @@
 import os
 import resource
 import secrets
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -38,22 +39,26 @@ def _trial(ctx: Any, system: str, row: Row) -> Result:
         return row.run(Trial(ctx, hosts, _cluster(ctx, system, row, hosts)))
 
 
-def measure(ctx: Any) -> Raw:
+def measure_rows(ctx: Any, rows: dict[str, Row], describe: Callable[[Result], str]) -> Raw:
     descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     if "etcd" in ctx.peers:
         etcd_programs.build_tenant(ctx)
     raw = {}
-    for name in (name for name in ctx.rows or ROWS if name in ROWS):
-        for system in ["ours", *(peer for peer in ROWS[name].peers if peer in ctx.peers)]:
+    for name in (name for name in ctx.rows or rows if name in rows):
+        for system in ["ours", *(peer for peer in rows[name].peers if peer in ctx.peers)]:
             key = "%s %s" % (name, system)
             try:
-                raw[key] = _trial(ctx, system, ROWS[name])
+                raw[key] = _trial(ctx, system, rows[name])
             except BenchError as error:  # of the setup; an outage is a result
                 ctx.step("%s: retrying once: %s" % (key, error))
-                raw[key] = _trial(ctx, system, ROWS[name])
-            ctx.step("%s: %s" % (key, _cell(raw[key])))
+                raw[key] = _trial(ctx, system, rows[name])
+            ctx.step("%s: %s" % (key, describe(raw[key])))
     return raw
+
+
+def measure(ctx: Any) -> Raw:
+    return measure_rows(ctx, ROWS, _cell)
 
 
 def targets(raw: Raw) -> list[dict]:

@@ -89,6 +89,15 @@ func (t tenant) put(number int) {
 	}
 }
 
+func (t tenant) replace(number int) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	reply, err := t.client.Put(ctx, t.key(number), t.value, etcd.WithPrevKV())
+	if err == nil && (reply.PrevKv != nil || number < t.keys) {
+		fmt.Println("ok", number, now())
+	}
+}
+
 func (t tenant) get(number int) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -156,6 +165,8 @@ func main() {
 	switch mode {
 	case "put", "hold", "update":
 		atRate(number(5), t.put)
+	case "replace":
+		atRate(number(5), t.replace)
 	case "get":
 		atRate(number(5), t.get)
 	case "saturate":
