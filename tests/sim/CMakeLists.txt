@@ -2,7 +2,7 @@
 # give the rest. Top layer first: a static library resolves what those before it asked for.
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
-    cluster_time.c commits.c history.c epochs.c lag.c beliefs.c table_seed.c tcp.c
+    cluster_time.c commits.c history.c epochs.c lag.c beliefs.c ordering.c pipeline.c table_seed.c tcp.c
     leases/faults.c leases/scenario.c limited/scenario.c limited/tenant.c space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
@@ -12,7 +12,7 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
 target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect
-    -Wl,--wrap=vxc_index_init)
+    -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_admit -Wl,--wrap=vxc_session_remember)
 
 add_executable(vxc-sim)
 target_link_libraries(vxc-sim PRIVATE simulator)
@@ -36,7 +36,7 @@ set(leases --workload leases --coverage --seconds 120)
 set(sites --workload sites --coverage)
 set(space --workload space --coverage)
 
-vxc_add_test(sim.short COST 20 COMMAND nice tests/sim/run_seeds 1 150)
+vxc_add_test(sim.short COST 20 COMMAND nice tests/sim/run_seeds 1 150 --coverage)
 vxc_add_test(sim.deterministic TIER extended COST 20 COMMAND nice tests/sim/repeat_seeds)
 vxc_seeds(sim.access extended 1 100 ${access})
 vxc_seeds(sim.discovery extended 1 400 --workload discovery)
@@ -46,7 +46,7 @@ vxc_seeds(sim.leases extended 1 60 ${leases})
 vxc_seeds(sim.leases_one_node extended 1 60 ${leases} --nodes 1)
 vxc_seeds(sim.limited extended 1 42 --workload limited)
 vxc_seeds(sim.sites extended 1 27 --workload sites --seconds 20)
-vxc_seeds(sim.space extended 1 6 ${space})
+vxc_seeds(sim.space extended 4 6 ${space})
 vxc_seeds(sim.space_one_node extended 1 6 --workload space --nodes 1)
 
 vxc_seeds(full.sim full 100001 200 --seconds 60)

@@ -7,6 +7,7 @@
 #include "deltas.h"
 #include "lag.h"
 #include "node/lifecycle/invariant.h"
+#include "pipeline.h"
 #include "witness.h"
 #include "world.h"
 
@@ -591,7 +592,7 @@ bool check_is_quiet(struct world *world)
             return false;
         }
     }
-    return !history_has_expired(witness_current(world->witness)) &&
+    return pipeline_is_idle(world) && !history_has_expired(witness_current(world->witness)) &&
            who_lags(world, history_applied(witness_current(world->witness))) == 0;
 }
 

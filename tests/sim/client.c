@@ -4,6 +4,8 @@
 #include "check.h"
 #include "conn.h"
 #include "load.h"
+#include "ordering.h"
+#include "pipeline.h"
 #include "witness.h"
 #include "world.h"
 
@@ -175,6 +177,10 @@ static void disconnect(struct client *client, int code, const char *why)
     vxc_router_ended(&client->router, client_now_ms(client),
                      vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : code,
                      vxc_core_primary_address(client->core));
+    ordering_on_disconnect(client);
+    if (client->pipeline != NULL) {
+        pipeline_on_disconnect(client->pipeline);
+    }
     vxc_core_on_disconnected(client->core, why);
     plan_connect(client);
 }
@@ -336,7 +342,11 @@ void client_turn(struct client *client)
     if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
         close_all_kept(client);
     }
-    load_after_turn(client);
+    if (client->pipeline != NULL) {
+        pipeline_after_turn(client->pipeline);
+    } else {
+        load_after_turn(client);
+    }
     if (client->world->now_ns < client->stopped_until_ns) {
         plan_tick(client, client->stopped_until_ns);
         return;
@@ -412,6 +422,9 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
         return;
     }
     client->progress = progress;
+    if (client->pipeline != NULL) {
+        pipeline_on_frames(client->pipeline, bytes);
+    }
     const int rv = vxc_core_input(client->core, bytes, client_now_ms(client), &err);
     if (rv != 0) {
         if (!is_expected(client, rv)) {
@@ -437,7 +450,11 @@ void client_pause(struct client *client, uint64_t duration_ns)
 
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
-    load_on_notice(data, notice);
+    struct client *client = data;
+
+    if (client->pipeline == NULL) {
+        load_on_notice(client, notice);
+    }
 }
 
 /* The first stays with one node. The second goes to the primary when its node lags, and the third
@@ -460,6 +477,7 @@ static void create_core(struct client *client)
     struct world *world = client->world;
     const unsigned number = client->number;
     struct vxc_core_options options = {
+        .namespace_name = vxc_slice_of_string(client->pipeline != NULL ? PIPELINE_NAMESPACE : ""),
         .client_name = "simulated",
         .ping_interval_ms = world->leases != NULL ? VXC_PING_INTERVAL_MS_DEFAULT : PING_MS,
         .close_grace_ms = client->grace_ms,
@@ -480,12 +498,14 @@ static void create_core(struct client *client)
     }
     /* Where members come and go, those of the beginning may all be gone one day. */
     for (unsigned id = world->options.nodes + 1;
-         (world->restless || world->sites != NULL) && id <= SIM_NODES_MAX; id++) {
+         (world->restless || world->sites != NULL || world->discovery != NULL) &&
+         id <= SIM_NODES_MAX;
+         id++) {
         const size_t size = strlen(endpoints);
 
         (void)snprintf(endpoints + size, sizeof endpoints - size, ",node-%u:1", id);
     }
-    if (number >= CLIENTS) {
+    if (number >= CLIENTS && client->pipeline == NULL) {
         read_locally(client, endpoints, sizeof endpoints);
     }
     if (vxc_router_init(&client->router, endpoints, number == CLIENTS, options.random_seed, &err) !=
@@ -514,16 +534,13 @@ void client_restart(struct client *client)
     plan_connect(client);
 }
 
-static void begin(struct world *world, unsigned number)
+void client_begin(struct world *world, struct client *client, unsigned number)
 {
-    struct client *client = &world->clients_of[number];
-
     client->world = world;
     client->number = number;
     client->tick_at_ns = UINT64_MAX;
     client->beliefs = beliefs_create();
     create_core(client);
-    load_begin(client);
     plan_connect(client);
 }
 
@@ -531,7 +548,8 @@ void clients_begin(struct world *world)
 {
     world->client_count = CLIENTS + (world->sites != NULL ? LOCAL_READERS : 0);
     for (unsigned i = 0; i < world->client_count; i++) {
-        begin(world, i);
+        client_begin(world, &world->clients_of[i], i);
+        load_begin(&world->clients_of[i]);
     }
 }
 

@@ -10,6 +10,8 @@
 
 struct beliefs;
 struct load;
+struct ordered_session;
+struct pipeline;
 
 struct client {
     struct world *world;
@@ -20,6 +22,8 @@ struct client {
     uint32_t max_staleness_ms; /* 0 = no limit */
     uint64_t epoch;            /* the highest in which a request has succeeded */
     struct beliefs *beliefs;
+    struct pipeline *pipeline;               /* if set, it takes the place of the load */
+    struct ordered_session *ordered_session; /* the latest that it has opened */
 
     /* Set only by the leases workload. */
     uint32_t timeout_ms, grace_ms;
@@ -50,6 +54,8 @@ struct client {
     uint64_t stopped_until_ns; /* it stands still, as by SIGSTOP */
 };
 
+/* Creates its core and starts to connect. */
+void client_begin(struct world *world, struct client *client, unsigned number);
 void clients_begin(struct world *world);
 void clients_stop(struct world *world); /* no more requests; sessions stay */
 /* None is paused, and each one that has a session is connected to a node that knows it. */

@@ -4,6 +4,7 @@
 #include "base/site.h"
 #include "base/socket_error.h"
 #include "deltas.h"
+#include "ordering.h"
 #include "world.h"
 
 #include <errno.h>
@@ -140,6 +141,8 @@ struct vxc_conn *conn_open(struct client *client, struct node *node)
     conn->node = node;
     conn->life = node->life;
     conn->client = client;
+    /* In the access workload, this keeps the pipelined client authorized while users change. */
+    conn->peer.is_in_process = client != NULL && node->world->access != NULL;
     conn->id = ++node->world->next_conn;
     conn->hooks = (struct vxc_conn_hooks){.data = node->gateway,
                                           .on_open = vxc_gateway_on_open,
@@ -284,6 +287,12 @@ bool conn_was_paused(const struct vxc_conn *conn)
     return conn->was_paused;
 }
 
+bool conn_is_cut_off(const struct vxc_conn *conn)
+{
+    return conn->blackholed || vxc_max_u64(conn->to_node_ns, conn->to_client_ns) >
+                                   conn->node->world->now_ns + TCP_DATA_RTO_MS * SIM_MS;
+}
+
 struct node *conn_node(const struct vxc_conn *conn)
 {
     return conn->node;
@@ -354,6 +363,9 @@ static void deliver(struct vxc_conn *conn)
             fields[4] = conn->client->withdraw_ms != 0;
         } else if (deltas_wanted(conn->client->number)) {
             deltas_ask(&frame, conn->in.data + conn->taken);
+        }
+        if (conn->client != NULL) {
+            ordering_on_frame(conn->client, &frame);
         }
         conn->frame_at = conn->taken;
         conn->taken += frame.size;

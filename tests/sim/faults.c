@@ -2,6 +2,7 @@
 
 #include "conn.h"
 #include "members.h"
+#include "pipeline.h"
 #include "world.h"
 
 enum {
@@ -219,6 +220,15 @@ static void scatter_clients(struct world *world, struct node *node)
     }
 }
 
+/* The access workload has only the pipelined client; its callers stall their own connections. */
+static void pause_client(struct world *world)
+{
+    const uint64_t number = sim_draw(&world->faults, world->client_count + 1);
+
+    client_pause(number < world->client_count ? &world->clients_of[number] : pipeline_client(world),
+                 sim_between(&world->faults, 100, 8000) * SIM_MS);
+}
+
 static void strike(struct world *world, enum fault fault, struct node *node)
 {
     static const uint64_t rates[] = {500, 800, 1000, 1250, 2000};
@@ -299,10 +309,7 @@ static void strike(struct world *world, enum fault fault, struct node *node)
         }
         break;
     default:
-        if (world->client_count > 0) { /* the access workload stalls its own connections */
-            client_pause(&world->clients_of[sim_draw(s, world->client_count)],
-                         sim_between(s, 100, 8000) * SIM_MS);
-        }
+        pause_client(world);
         break;
     }
 }

@@ -103,15 +103,16 @@ static void note_outcome(struct history *h, uint32_t position, const struct vxc_
 {
     struct outcome *outcome;
 
-    if (c->session == 0 || c->sequence == 0 || result->replayed) {
-        return;
+    if (c->session == 0 || c->sequence == 0 || result->replayed || result->code == VXC_EBUSY) {
+        return; /* the response cache refuses with VXC_EBUSY, and the client retries */
     }
     if (2 * h->outcome_count >= h->outcome_room) {
         outcomes_grow(h);
     }
     outcome = outcome_place(h, c->session, c->sequence);
     if (outcome->session != 0) {
-        if (result->code != VXC_ESEQUENCE && result->code != VXC_ESESSION) {
+        if (result->code != VXC_ESEQUENCE && result->code != VXC_ESESSION &&
+            result->code != VXC_ECONFLICT) {
             sim_violation(h->world,
                           "exactly once: sequence %" PRIu64 " of session %" PRIu64
                           " took effect at %" PRIu64 " and again at %" PRIu64,

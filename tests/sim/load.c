@@ -75,6 +75,7 @@ static void on_session(void *data, int code, const char *text)
     load->wants_own_lock = tests_leases(client);
     sim_trace(client->world, SIM_TRACE_SESSION, client->number, load->session, 0, 0);
     beliefs_on_session(client);
+    ordering_on_session(client);
     check_session_open(client->world, client->number, load->session);
 }
 
@@ -206,6 +207,7 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     }
     load->wants_own_lock |= is_own_lock(op) && !reply->found;
     check_reply(world, op, reply);
+    ordering_on_reply(client, &op->submission, reply);
     beliefs_on_reply(op, reply);
     op->next = load->free_ops;
     load->free_ops = op;
@@ -245,7 +247,6 @@ static void submit(struct client *client, const struct vxc_request *request, boo
     struct world *world = client->world;
     struct op *op = new_op(client);
     struct vxc_error err = {0};
-    const uint64_t now_ms = client_now_ms(client);
     int rv;
 
     op->kind = request->operation;
@@ -261,7 +262,7 @@ static void submit(struct client *client, const struct vxc_request *request, boo
               request->operation >= VXC_CALL_SET_ADD && request->operation <= VXC_CALL_SET_CONTAINS
                   ? request->value
                   : request->key);
-    rv = vxc_core_submit(client->core, request, now_ms, now_ms + DEADLINE_MS, op, on_reply, &err);
+    rv = ordering_submit(client, request, DEADLINE_MS, &op->submission, op, on_reply, &err);
     if (rv != 0) {
         op->next = load->free_ops;
         load->free_ops = op;

@@ -5,6 +5,7 @@
 #include "client.h"
 #include "epochs.h"
 #include "node.h"
+#include "ordering.h"
 
 enum { OP_NAME_SIZE = 8 };
 
@@ -20,6 +21,7 @@ struct op {
     struct floors floors;  /* what was acknowledged to anybody when it began */
     uint64_t paused_index; /* the entry that the primary had partly applied then; 0 = none */
     uint64_t session;      /* under which it was asked */
+    struct submission submission;
     bool is_read;
     bool is_probe; /* asked by the check of liveness */
 };

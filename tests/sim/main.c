@@ -3,6 +3,7 @@
 
 #include "access/kinds.h"
 #include "leases/leases.h"
+#include "pipeline.h"
 #include "sites/sites.h"
 #include "space/space.h"
 
@@ -48,7 +49,8 @@ static const char usage[] =
     "                   sites: switchovers and failovers; leases: session expiry;\n"
     "                   space: full disks; limited: slow disks and links, and overload\n"
     "  --coverage       access: fails unless each request kind was permitted and denied;\n"
-    "                   sites, leases, space: fails unless each scenario occurred\n"
+    "                   sites, leases, space: fails unless each scenario occurred;\n"
+    "                   these and data: fails unless the pipelined client met each refusal\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
     "Status: 0 clean, 1 a violation was found, 2 usage, 3 the simulator itself failed.\n";
@@ -149,9 +151,8 @@ static void check_options(const struct all *all, bool has_seconds, bool has_node
     if (chosen == SIM_WORKLOAD_LIMITED && (all->options.nodes < 3 || all->options.seconds < 10)) {
         fail_usage("limited needs at least 3 nodes and 10 seconds");
     }
-    if (all->needs_coverage && (chosen == SIM_WORKLOAD_DATA || chosen == SIM_WORKLOAD_LIMITED ||
-                                sim_is_discovery(chosen))) {
-        fail_usage("--coverage requires --workload access, sites, leases or space");
+    if (all->needs_coverage && (chosen == SIM_WORKLOAD_LIMITED || sim_is_discovery(chosen))) {
+        fail_usage("--coverage requires --workload data, access, sites, leases or space");
     }
 }
 
@@ -444,7 +445,12 @@ static void print_sum(const struct all *all)
 
 static bool is_covered(const struct all *all)
 {
+    if (!pipeline_is_covered(&all->sum, all->options.workload)) {
+        return false;
+    }
     switch (all->options.workload) {
+    case SIM_WORKLOAD_DATA:
+        return true;
     case SIM_WORKLOAD_SITES:
         return sites_are_covered(&all->sum);
     case SIM_WORKLOAD_SPACE:

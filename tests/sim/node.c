@@ -545,6 +545,9 @@ static const char *address_of(void *data, uint64_t id)
 {
     struct node *node = data;
 
+    if (node->world->discovery != NULL) {
+        return discovery_address_of(node, id);
+    }
     return id >= 1 && id <= SIM_NODES_MAX ? node->world->nodes[id].address : "";
 }
 

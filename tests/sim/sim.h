@@ -15,6 +15,7 @@
  *   peers.c    connections between nodes: delay, loss, partitions
  *   client.c   clients on the real core: endpoints, reconnects
  *   load.c     what they ask, and what they note about it
+ *   pipeline.c an open-loop client in every workload, which must recover after faults
  *   faults.c   what goes wrong, and when
  *   commits.c  commits that stall, checkpoints, and what must hold of both
  *   cluster_time.c  what must hold of the stamps in the log
@@ -26,6 +27,7 @@
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
  *   beliefs.c  what must hold of the locks and errors that clients report
+ *   ordering.c what must hold of the order of a session's requests
  *   access/    a second workload, with a model of access control (access/access.h)
  *   discovery/ a third one: empty nodes that find each other (discovery/discovery.h)
  *   sites/     a fourth one: switchovers and failovers between sites (sites/sites.h)
@@ -52,7 +54,8 @@
 enum {
     SIM_NODES_MAX = 9, /* ids 1…9: members come and go, an id never comes back */
     SIM_CLIENTS_MAX = 16,
-    SIM_KINDS_MAX = 300, /* message kinds of clients are below it */
+    SIM_PIPELINE_CLIENT = SIM_CLIENTS_MAX, /* its number; it is not among world.clients_of */
+    SIM_KINDS_MAX = 300,                   /* message kinds of clients are below it */
     SIM_WATCH_KINDS_MAX = 16,
 };
 
@@ -156,6 +159,15 @@ struct sim_counts {
     X(repairs, "repairs")                                                                          \
     X(changes, "changes")                                                                          \
     X(checkpoints, "checkpoints")
+#define SIM_PIPELINE_COUNTS(X)                                                                     \
+    X(pipelined, "pipelined")                                                                      \
+    X(pipeline_failures, "pipeline_failures")                                                      \
+    X(cache_refusals, "cache_refusals")                                                            \
+    X(admission_refusals, "admission_refusals")                                                    \
+    X(full_disk_refusals, "full_disk_refusals")                                                    \
+    X(pipelined_reconnects, "pipelined_reconnects")                                                \
+    X(excused_reorderings, "excused_reorderings")                                                  \
+    X(recoveries, "recoveries")
 #define SIM_ACCESS_COUNTS(X)                                                                       \
     X(user_changes, "user_changes")                                                                \
     X(resumes, "resumes")                                                                          \
@@ -254,6 +266,7 @@ struct sim_counts {
     X(large_pages, "large_pages")
 #define X(field, name) uint64_t field;
     SIM_COUNTS(X)
+    SIM_PIPELINE_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)

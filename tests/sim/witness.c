@@ -19,9 +19,14 @@ struct witness {
 
 uint64_t witness_hash(struct vxc_slice bytes)
 {
-    uint64_t h = 0xcbf29ce484222325u; /* FNV-1a */
+    uint64_t h = 0xcbf29ce484222325u; /* FNV-1a, by words first, for large values */
+    size_t i = 0;
 
-    for (size_t i = 0; i < bytes.size; i++) {
+    for (; i + 8 <= bytes.size; i += 8) {
+        h = (h ^ vxc_load_u64(bytes.data + i)) * 0x100000001b3u;
+        h ^= h >> 32;
+    }
+    for (; i < bytes.size; i++) {
         h = (h ^ bytes.data[i]) * 0x100000001b3u;
     }
     return h;

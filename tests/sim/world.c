@@ -8,6 +8,7 @@
 #include "heap.h"
 #include "leases/leases.h"
 #include "limited/limited.h"
+#include "pipeline.h"
 #include "sites/sites.h"
 #include "space/space.h"
 #include "users.h"
@@ -222,6 +223,7 @@ void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
     sum->simulated_ms += counts->simulated_ms;
 #define X(field, name) sum->field += counts->field;
     SIM_COUNTS(X)
+    SIM_PIPELINE_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)
@@ -246,6 +248,7 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
 {
     printf(" simulated_s=%.1f", (double)counts->simulated_ms / 1e3);
 #define X(field, name) printf(" " name "=%" PRIu64, counts->field);
+    SIM_PIPELINE_COUNTS(X)
     if (sim_is_discovery(workload)) {
         X(acknowledged, "acknowledged")
         X(faults, "faults")
@@ -300,6 +303,7 @@ static void begin(struct world *world, const struct sim_options *options, const 
     world->members = stream_of(seed, 6);
     world->users = stream_of(seed, 7);
     world->commits = stream_of(seed, 8);
+    world->pipelined = stream_of(seed, 9);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
     world->fault_spacing = 1;
     world->slowest_per_mille = 1000;
@@ -333,6 +337,7 @@ static void begin_cluster(struct world *world)
     if (world->access == NULL) {
         clients_begin(world);
     }
+    pipeline_begin(world);
     if (world->sites != NULL) {
         sites_form(world);
     }
@@ -373,6 +378,8 @@ static void end_data_workload(struct world *world)
     while (!check_is_live(world)) {
         run_until(world, world->now_ns + SIM_S / 2);
     }
+    pipeline_await_recovery(world);
+    pipeline_stop(world);
     clients_stop(world);
     await_quiet(world);
     if (world->options.workload == SIM_WORKLOAD_DATA &&
@@ -399,8 +406,11 @@ static void run_cluster(struct world *world)
     if (world->sites != NULL) {
         sites_recover(world);
     }
+    pipeline_expect_recovery(world);
     if (world->access != NULL) {
         access_end(world);
+        pipeline_await_recovery(world);
+        pipeline_stop(world);
         await_quiet(world);
     } else {
         end_data_workload(world);

@@ -44,7 +44,7 @@ struct world {
     uint64_t event_order;
 
     /* One each, so that a new question to one does not shift the answers of the others. */
-    struct stream network, disk, faults, load, clients, members, users, commits;
+    struct stream network, disk, faults, load, clients, members, users, commits, pipelined;
 
     struct node nodes[SIM_NODES_MAX + 1]; /* by id */
     struct link links[SIM_NODES_MAX + 1][SIM_NODES_MAX + 1];
@@ -58,11 +58,13 @@ struct world {
     struct epochs epochs;
     struct witness *witness; /* NULL for discovery (several histories) and space (large values) */
     struct check *check;
-    struct access_state *access; /* NULL in other workloads */
-    struct discovery *discovery; /* likewise */
-    struct sites *sites;         /* likewise */
-    struct leases *leases;       /* likewise */
-    struct space_run *space;     /* likewise */
+    struct pipeline *pipeline;
+    struct ordered_session *ordered_sessions; /* newest first */
+    struct access_state *access;              /* NULL in other workloads */
+    struct discovery *discovery;              /* likewise */
+    struct sites *sites;                      /* likewise */
+    struct leases *leases;                    /* likewise */
+    struct space_run *space;                  /* likewise */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */

@@ -1,5 +1,6 @@
 #include "state.h"
 
+#include "../pipeline.h"
 #include "../witness.h"
 
 #include <inttypes.h>
@@ -181,6 +182,12 @@ static void note_holdings(struct access_state *access, uint64_t index, const str
 
 /* ---- the log ---- */
 
+/* The pipelined client is not a caller. It has its own namespace. */
+static bool is_pipelined(const struct access_state *access, const struct vxc_command *c)
+{
+    return c->namespace_id != 0 && c->namespace_id == access->pipeline_namespace;
+}
+
 static void note_session(struct access_state *access, uint64_t index, const struct request *opener,
                          const struct vxc_command *c, const struct vxc_result *result)
 {
@@ -191,6 +198,7 @@ static void note_session(struct access_state *access, uint64_t index, const stru
                                 .opened_index = index,
                                 .ended_index = UINT64_MAX,
                                 .opener = opener,
+                                .is_pipelined = is_pipelined(access, c),
                                 .has_owner = opener != NULL && policy_has_format_3(access->policy)};
     memcpy(session->secret, c->value.data, SECRET_SIZE);
 }
@@ -199,7 +207,7 @@ void access_on_result(struct world *world, uint64_t index, const struct vxc_comm
                       const struct vxc_result *result)
 {
     struct access_state *access = world->access;
-    struct request *r = sender_of(world, c);
+    struct request *r = is_pipelined(access, c) ? NULL : sender_of(world, c);
     const enum space named = space_of(c->name);
 
     if (result->code != 0 || result->replayed) {
@@ -223,6 +231,9 @@ void access_on_result(struct world *world, uint64_t index, const struct vxc_comm
                access->space_indexes[named] == 0) {
         access->space_ids[named] = (uint64_t)result->number;
         access->space_indexes[named] = index;
+    } else if (c->op == VXC_OP_NAMESPACE_ENSURE &&
+               vxc_slice_equal(c->name, vxc_slice_of_string(PIPELINE_NAMESPACE))) {
+        access->pipeline_namespace = (uint64_t)result->number;
     }
     note_holdings(access, index, c, result);
 }

@@ -417,7 +417,7 @@ static const struct session *choose_session(struct draft *d, unsigned own_percen
     if ((session == NULL || !percent(d, own_percent)) && access->sessions.count > 0) {
         session = access->sessions.items[draw_recent(d->chance, access->sessions.count)];
     }
-    session = session != NULL ? session : &none;
+    session = session != NULL && !session->is_pipelined ? session : &none;
     d->request->session = session->id;
     return session;
 }

@@ -70,6 +70,7 @@ struct session {
     uint64_t opened_index;
     uint64_t ended_index;         /* UINT64_MAX while it lives */
     const struct request *opener; /* NULL for a legacy join */
+    bool is_pipelined;            /* of the pipelined client; callers leave it alone */
     bool has_owner;               /* from state format 3 on: the user who opened it */
     uint8_t secret[SECRET_SIZE];
 };
@@ -119,6 +120,7 @@ struct access_state {
     ARRAY(struct token) tokens;
     ARRAY(struct session) sessions;
     ARRAY(struct holding) holdings;
+    uint64_t pipeline_namespace;         /* its id; 0 = it does not exist yet */
     uint64_t space_ids[SPACE_OTHER];     /* of the namespaces that exist */
     uint64_t space_indexes[SPACE_OTHER]; /* where each was created; 0 = not yet */
 };

@@ -22,6 +22,9 @@ void discovery_run(struct world *world);
 /* The --expect of all nodes; 0 in other workloads. */
 uint32_t discovery_expect(const struct world *world);
 
+/* The address of a member of the node's cluster; "" if it is unknown. */
+const char *discovery_address_of(const struct node *node, uint64_t member_id);
+
 /* After a turn of the node. May crash a node. */
 void discovery_on_turn(struct node *node);
 void discovery_on_crash(struct node *node);

@@ -1,6 +1,8 @@
 /* What happens in a seed of the discovery workloads. */
 #include "state.h"
 
+#include "../pipeline.h"
+
 #include <inttypes.h>
 
 enum {
@@ -18,6 +20,14 @@ enum {
 void discovery_on_turn(struct node *node)
 {
     ledger_on_turn(node->world->discovery, &node->world->discovery->hosts[node->id]);
+}
+
+const char *discovery_address_of(const struct node *node, uint64_t member_id)
+{
+    const struct cluster *cluster = node->world->discovery->hosts[node->id].directory->cluster;
+    const struct directory *owner = member_id < MEMBER_IDS_MAX ? cluster->owners[member_id] : NULL;
+
+    return owner != NULL ? owner->address : "";
 }
 
 bool discovery_on_result(struct node *node, const struct vxc_proposal *proposal,
@@ -54,6 +64,13 @@ static void set_up(struct discovery *d, uint32_t node_count, uint32_t expect)
     }
     operator_begin(d);
     on_write(d->world, NULL, 0);
+    pipeline_begin(d->world);
+}
+
+static void check_recovery(struct discovery *d)
+{
+    pipeline_expect_recovery(d->world);
+    pipeline_await_recovery(d->world);
 }
 
 static void start_hosts(struct discovery *d, uint64_t first, uint64_t last)
@@ -262,6 +279,7 @@ static void run_random(struct discovery *d)
     }
     heal(d);
     (void)operator_await_cluster(d, true);
+    check_recovery(d);
 }
 
 /* ---- fixed stories ---- */
@@ -311,6 +329,7 @@ static void run_two_halves(struct discovery *d)
     require_clusters(d, 2, "each half sees only itself");
     heal(d);
     (void)operator_await_cluster(d, true);
+    check_recovery(d);
 }
 
 /* ---- the sweep ---- */
@@ -338,6 +357,7 @@ static void run_sweep(struct discovery *d)
         sim_broken("the sweep has %" PRIu64 " steps: raise DISCOVERY_SWEEP_STEPS",
                    d->world->counts.steps);
     }
+    check_recovery(d);
 }
 
 void discovery_run(struct world *world)

@@ -2,6 +2,7 @@
 
 #include "base/order.h"
 #include "sim/faults.h"
+#include "sim/pipeline.h"
 #include "sim/world.h"
 
 enum { TOTAL_LOSS = 1000, OFFLINE_MS_MAX = 25000 };
@@ -65,6 +66,7 @@ static void lose_client_packets(struct world *world, struct node *node, uint64_t
         world->clients_of[i].outage =
             (struct outage){world->now_ns + duration_ns, losses[sim_draw(&world->faults, 4)]};
     }
+    pipeline_client(world)->outage = world->clients_of[0].outage;
 }
 
 static void reset_connections(struct world *world, struct node *node, uint64_t duration_ns)
@@ -180,6 +182,7 @@ static void deliver_late(struct world *world, struct node *primary)
     for (unsigned i = 0; i < world->client_count; i++) {
         world->clients_of[i].delayed_until_ns = world->now_ns + delay_ms * SIM_MS;
     }
+    pipeline_client(world)->delayed_until_ns = world->clients_of[0].delayed_until_ns;
     conns_blackhole(primary);
     sim_run_for(world, delay_ms - 1);
     run_fault(world, lose_client_packets, primary, 1000, 5000);

@@ -3,6 +3,7 @@
 #include "base/order.h"
 #include "client/core_internal.h"
 #include "faults.h"
+#include "sim/pipeline.h"
 #include "sim/witness.h"
 #include "sim/world.h"
 
@@ -105,6 +106,7 @@ static void await_recovery(struct world *world)
             node_boot(&world->nodes[id]);
         }
     }
+    pipeline_expect_recovery(world);
     since_ns += SIM_S; /* for an election that the end of the fault causes */
     while ((client = find_unrecovered(world, since_ns)) != NULL) {
         if (world->now_ns > since_ns + (uint64_t)RECOVERY_MS_MAX * SIM_MS) {
@@ -113,6 +115,7 @@ static void await_recovery(struct world *world)
         }
         sim_run_for(world, STEP_MS);
     }
+    pipeline_await_recovery(world);
 }
 
 /* ---- episodes ---- */

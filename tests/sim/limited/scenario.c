@@ -1,6 +1,7 @@
 #include "limited.h"
 
 #include "base/order.h"
+#include "sim/pipeline.h"
 #include "sim/world.h"
 #include "tenant.h"
 
@@ -16,6 +17,10 @@ enum {
     HEAVY_SIZE = 20000,
     LARGE_SIZE = 4 * CAPACITY,
     GOODPUT_PERCENT_MIN = 70, /* the log also has padding and the light tenant's writes */
+    OVERLOAD_FACTOR_MIN = 3,  /* the pipelined client's offered load, relative to the capacity */
+    OVERLOAD_FACTOR_MAX = 5,
+    OVERLOAD_PAUSE_MS_MAX = 4000, /* of its successful writes, including the election */
+    BACKLOG_MS = 6000,            /* until its oldest unsent writes are about to time out */
 };
 
 /* The seed selects one. Those before FIRST_SHARED degrade one member. */
@@ -28,12 +33,13 @@ enum limit {
     OVERLOADED_DISKS = FIRST_SHARED,
     OVERLOADED_LINKS,
     LARGE_VALUE,
+    OVERLOADED_FAILOVER, /* the pipelined client overloads the disks, and the primary changes */
     LIMITS,
 };
 
 static const char *const limit_names[LIMITS] = {
-    "a slow disk",      "a hung disk",      "a full disk",  "a slow link",
-    "overloaded disks", "overloaded links", "a large value"};
+    "a slow disk",      "a hung disk",      "a full disk",   "a slow link",
+    "overloaded disks", "overloaded links", "a large value", "an overloaded failover"};
 
 struct run {
     struct world *world;
@@ -77,7 +83,7 @@ static void limit_node(struct node *node, enum limit limit)
         node->hung_until_ns = UINT64_MAX / 2;
     } else if (limit == FULL_DISK) {
         node->disk.full = true;
-    } else if (limit == SLOW_DISK || limit == OVERLOADED_DISKS) {
+    } else if (limit == SLOW_DISK || limit == OVERLOADED_DISKS || limit == OVERLOADED_FAILOVER) {
         node->disk_bytes_per_s = rate;
     } else {
         node->link_bytes_per_s = rate;
@@ -101,9 +107,6 @@ static void impose_limit(struct run *run)
         if (id == victim || run->limit >= FIRST_SHARED) {
             limit_node(&world->nodes[id], run->limit);
         }
-    }
-    for (unsigned i = 0; i < HEAVY_WRITERS; i++) {
-        run->heavy[i].requests_left = run->limit == LARGE_VALUE ? i == 0 : UINT64_MAX;
     }
 }
 
@@ -130,10 +133,87 @@ static void check_goodput(const struct run *run, uint64_t seconds)
     }
 }
 
+static void run_tenants(struct run *run)
+{
+    struct world *world = run->world;
+    const uint64_t elections = world->counts.elections;
+    /* The log is ordered, so later writes wait while a large value is replicated. */
+    const uint64_t transfer_ms = run->limit == LARGE_VALUE ? LARGE_SIZE / (CAPACITY / 1000) : 0;
+
+    for (unsigned i = 0; i < HEAVY_WRITERS; i++) {
+        run->heavy[i].requests_left = run->limit == LARGE_VALUE ? i == 0 : UINT64_MAX;
+    }
+    for (uint64_t ms = 0; ms < world->options.seconds * 1000ull; ms += STEP_MS) {
+        sim_run_for(world, STEP_MS);
+        check_pause(run, &run->writer, PAUSE_MS_MAX + transfer_ms);
+        check_pause(run, &run->reader, run->degrades_primary ? PAUSE_MS_MAX : READ_PAUSE_MS_MAX);
+        if (world->counts.elections > elections + run->degrades_primary) {
+            sim_violation(world, "availability: %s caused a needless election",
+                          limit_names[run->limit]);
+        }
+    }
+    check_goodput(run, world->options.seconds);
+}
+
+static void run_overloaded(struct world *world, uint64_t duration_ms)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += STEP_MS) {
+        sim_run_for(world, STEP_MS);
+        if (world->now_ns - pipeline_written_ns(world) > OVERLOAD_PAUSE_MS_MAX * (uint64_t)SIM_MS) {
+            sim_violation(world, "recovery: no write of an overloading client succeeded for %d ms",
+                          OVERLOAD_PAUSE_MS_MAX);
+        }
+    }
+}
+
+static void transfer(struct node *primary, void *data)
+{
+    struct vxc_error err = {0};
+
+    (void)data;
+    if (vxc_replica_transfer(primary->replica, primary->id % primary->world->options.nodes + 1,
+                             &err) != 0) {
+        sim_violation(primary->world, "availability: a transfer is refused: %s", err.text);
+    }
+}
+
+/* Most of the client's writes must fail, but some must keep succeeding. */
+static void run_overloaded_failover(struct world *world)
+{
+    struct node *primary;
+
+    pipeline_overload(
+        world, CAPACITY * sim_between(&world->load, OVERLOAD_FACTOR_MIN, OVERLOAD_FACTOR_MAX));
+    run_overloaded(world, BACKLOG_MS);
+    primary = node_primary(world);
+    if (primary == NULL) {
+        sim_violation(world, "availability: overload caused a needless election");
+    }
+    if (sim_chance(&world->faults, 500)) {
+        node_crash(primary, NODE_KILLED);
+    } else if (node_run(primary, transfer, NULL)) {
+        node_wake(primary, NODE_WAKE_TIME);
+    }
+    run_overloaded(world, world->options.seconds * 1000ull - BACKLOG_MS / 2);
+    pipeline_overload(world, 0);
+}
+
+/* Ends the overload and the shared limits. A degraded member stays so: the others are enough. */
+static void check_recovery(struct run *run)
+{
+    for (unsigned i = 0; i < HEAVY_WRITERS; i++) {
+        run->heavy[i].requests_left = 0;
+    }
+    for (uint64_t id = 1; run->limit >= FIRST_SHARED && id <= run->world->options.nodes; id++) {
+        run->world->nodes[id].disk_bytes_per_s = run->world->nodes[id].link_bytes_per_s = 0;
+    }
+    pipeline_expect_recovery(run->world);
+    pipeline_await_recovery(run->world);
+}
+
 void limited_run(struct world *world)
 {
     static struct run run;
-    uint64_t elections;
 
     run = (struct run){.world = world, .limit = (enum limit)(world->seed % LIMITS)};
     world->healed = true;
@@ -142,20 +222,13 @@ void limited_run(struct world *world)
         node_boot(&world->nodes[id]);
     }
     start_tenants(&run);
+    pipeline_begin(world);
     sim_run_for(world, START_MS);
-    elections = world->counts.elections;
     impose_limit(&run);
-    for (uint64_t ms = 0; ms < world->options.seconds * 1000ull; ms += STEP_MS) {
-        /* The log is ordered, so later writes wait while a large value is replicated. */
-        const uint64_t transfer_ms = run.limit == LARGE_VALUE ? LARGE_SIZE / (CAPACITY / 1000) : 0;
-
-        sim_run_for(world, STEP_MS);
-        check_pause(&run, &run.writer, PAUSE_MS_MAX + transfer_ms);
-        check_pause(&run, &run.reader, run.degrades_primary ? PAUSE_MS_MAX : READ_PAUSE_MS_MAX);
-        if (world->counts.elections > elections + run.degrades_primary) {
-            sim_violation(world, "availability: %s caused a needless election",
-                          limit_names[run.limit]);
-        }
+    if (run.limit == OVERLOADED_FAILOVER) {
+        run_overloaded_failover(world);
+    } else {
+        run_tenants(&run);
     }
-    check_goodput(&run, world->options.seconds);
+    check_recovery(&run);
 }

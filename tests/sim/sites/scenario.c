@@ -1,6 +1,7 @@
 #include "state.h"
 
 #include "../members.h"
+#include "../pipeline.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -283,6 +284,8 @@ void sites_recover(struct world *world)
 {
     disaster_end(world);
     keep_members(world, complete_failover(world));
+    pipeline_expect_recovery(world);
+    pipeline_await_recovery(world);
     check_calm_operations(world);
 }
 

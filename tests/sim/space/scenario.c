@@ -1,5 +1,6 @@
 #include "space.h"
 
+#include "sim/pipeline.h"
 #include "writer.h"
 
 #include <inttypes.h>
@@ -205,6 +206,7 @@ void space_run(struct world *world)
     world->healed = true;
     peers_heal(world);
     start_nodes(world);
+    pipeline_begin(world);
     new_headroom = headroom(&space);
     put_and_remove(&space, VXC_VALUE_SIZE_MAX);
 
@@ -224,6 +226,9 @@ void space_run(struct world *world)
     set_foreign_files(world, false);
     vxc_replica_hold_log(writer_await_primary(&space)->replica, UINT64_MAX);
     remove_all(&space, OVERWRITTEN_KEYS);
+    pipeline_expect_recovery(world);
+    pipeline_await_recovery(world);
+    pipeline_stop(world);
     check_emptied(&space, new_headroom);
 }
 
