@@ -76,6 +76,22 @@ static bool is_refused(const struct vxc_core *core, const struct pending *p, int
              p == TAILQ_FIRST(&core->pending));
 }
 
+/* A deposed primary does not answer the writes whose outcome it cannot know, but it still answers
+ * the stale reads behind them. */
+static bool passes_write(const struct vxc_core *core, const struct pending *read)
+{
+    if (!read->stale || VXC_PLANTED(stale_read_passes_write)) {
+        return false;
+    }
+    for (const struct pending *p = TAILQ_FIRST(&core->pending); p != read;
+         p = TAILQ_NEXT(p, link)) {
+        if (p->sequence != 0 && p->state == PENDING_SENT && !p->was_queued) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* No caller would repeat a cancel that the server has rejected, so the core does. Its sequence
  * number would block all later requests meanwhile, and it is idempotent without one. */
 static bool is_rejected_cancel(const struct pending *p, int code)
@@ -177,7 +193,8 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
             (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
         }
         vxc_send_retry(core, p, now_ms);
-    } else if (p->read && core->send.discards_reads && reply.code != VXC_ENOTPRIMARY) {
+    } else if (p->read && reply.code != VXC_ENOTPRIMARY &&
+               (core->send.discards_reads || passes_write(core, p))) {
         vxc_send_retry(core, p, now_ms);
     } else if (is_rejected_cancel(p, reply.code)) {
         p->sequence = 0;
