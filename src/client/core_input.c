@@ -163,6 +163,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     struct vxc_reply reply;
 
     if (p == NULL) {
+        vxc_window_on_late_response(&core->window);
         return; /* its caller gave up waiting */
     }
     vxc_payload_reply_of(m, &reply, &text);

@@ -181,6 +181,8 @@ struct core_window {
     uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
     uint64_t late_since_ms; /* since when requests leave the queue late; 0 = not */
     struct load answered;   /* since then */
+    /* Requests that have timed out in flight. They occupy the window until they are answered. */
+    uint64_t overdue_count, overdue_bytes;
 };
 
 struct core_send {
@@ -417,6 +419,8 @@ bool vxc_window_may_raise_floor(const struct vxc_core *core);
 void vxc_window_on_response(struct core_window *window, const struct pending *p, uint64_t size,
                             uint64_t now_ms);
 void vxc_window_on_timeout(struct core_window *window, const struct pending *p, uint64_t now_ms);
+/* A response has arrived for a request that is no longer pending. */
+void vxc_window_on_late_response(struct core_window *window);
 /* Whether the request, which is about to be sent, should fail instead. */
 bool vxc_window_sheds(struct core_window *window, const struct pending *p, uint64_t now_ms);
 

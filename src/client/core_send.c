@@ -162,6 +162,7 @@ void vxc_send_restart(struct vxc_core *core)
 {
     core->send = (struct core_send){.next = TAILQ_FIRST(&core->pending)};
     core->window.late_since_ms = 0;
+    core->window.overdue_count = core->window.overdue_bytes = 0;
     if (VXC_PLANTED(window_reset_by_reconnection)) {
         core->window.bytes_max = UINT64_MAX;
     }

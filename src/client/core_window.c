@@ -66,7 +66,7 @@ void vxc_window_leave(struct core_window *w, const struct pending *p)
 
 uint64_t vxc_window_bytes(const struct core_window *w)
 {
-    return weight_of(w, &w->sent);
+    return weight_of(w, &w->sent) + w->overdue_bytes;
 }
 
 /* ---- the limits ---- */
@@ -189,6 +189,21 @@ void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint6
 
     if (bytes < p->window_bytes) {
         w->bytes_max = vxc_max_u64(vxc_min_u64(bytes, w->bytes_max), VXC_CLIENT_WINDOW_BYTES_MIN);
+    }
+    /* The server still has to process it. If it freed the window, a backlog at its deadlines would
+     * be sent at the offered rate, and later requests would time out behind it. */
+    if (!VXC_PLANTED(window_freed_by_timeout)) {
+        w->overdue_count++;
+        w->overdue_bytes += size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+    }
+}
+
+/* The request's own size is no longer known, so it counts as the average. */
+void vxc_window_on_late_response(struct core_window *w)
+{
+    if (w->overdue_count > 0) {
+        w->overdue_bytes -= w->overdue_bytes / w->overdue_count;
+        w->overdue_count--;
     }
 }
 
