@@ -166,7 +166,12 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     const uint64_t own_bytes = size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
 
     w->latency_ms = latency_of(p, now_ms);
-    if (p->window_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN) {
+    /* The requests behind this one count too, because they may have shared its commit. */
+    const uint64_t shared_bytes = VXC_PLANTED(window_widened_by_batch)
+                                      ? p->window_bytes
+                                      : vxc_max_u64(p->window_bytes, vxc_window_bytes(w));
+
+    if (shared_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN) {
         measure_round_trip(w, p, now_ms);
     }
     w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
