@@ -367,6 +367,9 @@ void pipeline_begin(struct world *world)
     struct pipeline *p = world->pipeline = sim_must(calloc(1, sizeof *p));
 
     p->profile = profiles[sim_draw(&world->pipelined, sizeof profiles / sizeof profiles[0])];
+    if (world->seed % 4 < 2) { /* half of the seeds always get the cheapest one */
+        p->profile = profiles[0];
+    }
     p->interval_ms = interval_ms(world->options.workload);
     TAILQ_INIT(&p->calls);
     p->client.pipeline = p;
