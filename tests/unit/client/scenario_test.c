@@ -306,6 +306,23 @@ static void load(struct run *r, uint64_t ms, uint64_t calls_per_s, uint64_t resp
     }
 }
 
+/* Commits all outstanding puts at once, again and again. */
+static void commit_batches(struct run *r, uint64_t ms, uint64_t commit_ms, uint64_t puts_per_s)
+{
+    const uint64_t end_ms = r->peer.now_ms + ms;
+
+    while (r->peer.now_ms < end_ms) {
+        advance(r, 1, true);
+        const size_t count = r->request_count;
+
+        advance(r, commit_ms + count * 1000 / puts_per_s, true);
+        for (size_t i = 0; i < count; i++) {
+            (void)reply(r, "map_put", "ok");
+        }
+    }
+    advance(r, 1, true);
+}
+
 /* `range` is N or MIN..MAX. */
 static bool is_in_range(size_t count, const char *range)
 {
@@ -404,6 +421,8 @@ static bool step(struct run *r, const char *const *w)
         burst(r, number(w[1]));
     } else if (is(w[0], "load")) {
         load(r, number(w[1]), number(w[2]), number(w[3]));
+    } else if (is(w[0], "batches")) {
+        commit_batches(r, number(w[1]), number(w[2]), number(w[3]));
     } else if (is(w[0], "count")) {
         r->tally = (struct tally){0};
     } else if (is(w[0], "pause")) {

@@ -759,6 +759,7 @@ public final class Core {
     private void takeReply(Frame frame, Message m, long nowMs) {
         Pending p = requests.ofRequest(frame.requestId);
         if (p == null) { // a ping, or a call that has timed out
+            requests.answeredLate();
             if (m.kind == Kind.LEADER_REDIRECT && isReady() && session.isOpen()) {
                 search.callRedirected(Replies.primary(m), false, nowMs);
             }

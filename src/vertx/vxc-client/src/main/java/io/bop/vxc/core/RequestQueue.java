@@ -111,6 +111,10 @@ final class RequestQueue implements SendQueue.Owner {
         }
     }
 
+    void answeredLate() {
+        window.answeredLate();
+    }
+
     /** A write whose earlier attempt may have been applied is still retried, to learn its outcome. */
     private void failOvertaken(Pending write) {
         for (Pending p = pending.first(), next; p != null && p != write; p = next) {
@@ -179,13 +183,18 @@ final class RequestQueue implements SendQueue.Owner {
         queue.retry(p, nowMs);
     }
 
-    /** Returns true if this is a read that must be resent, because it has passed a refused write. */
+    /** Returns true if this is a read that must be resent, because it has passed a write. */
     boolean discardRead(Pending p, long nowMs) {
-        boolean discards = p.read && queue.discardsReads();
+        boolean discards = p.read && (queue.discardsReads() || p.call.stale && passesWrite(p));
         if (discards) {
             queue.retry(p, nowMs);
         }
         return discards;
+    }
+
+    /** A deposed primary does not answer the writes whose outcome it cannot know, but the stale reads behind them. */
+    private boolean passesWrite(Pending read) {
+        return find(p -> p == read || p.sequence != 0 && p.state == State.SENT && !p.wasQueued) != read;
     }
 
     /** Retries the unanswered requests that the server is known to reject. */

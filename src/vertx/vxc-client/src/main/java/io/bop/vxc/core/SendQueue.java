@@ -164,7 +164,7 @@ final class SendQueue {
     /** Starts again at the front without a backoff, because no earlier attempt can be answered. */
     void restart() {
         rewind();
-        window.endBacklog();
+        window.restart();
     }
 
     private long restartMs() {

@@ -46,6 +46,8 @@ final class SendWindow {
     private long raisedMs = NONE; // when it rose sharply, until that is confirmed
     private long lateSinceMs = NONE; // since when calls leave the queue late
     private Load answered = new Load(); // since then
+    private long overdueCount; // of requests that have timed out in flight, and occupy the window until answered
+    private long overdueBytes;
 
     // ---- accounting ----
 
@@ -61,12 +63,24 @@ final class SendWindow {
         if (!p.read) {
             writesSinceFloor = serverKeepsOrder || sent.writes == 1 ? sent.writes : writesSinceFloor + 1;
         }
-        p.windowBytes = sent.weight();
+        p.windowBytes = bytes();
         p.writtenMs = nowMs;
     }
 
     boolean hasSent() {
         return sent.count > 0;
+    }
+
+    boolean hasOverdue() {
+        return overdueCount > 0;
+    }
+
+    private long bytes() {
+        return sent.weight() + overdueBytes;
+    }
+
+    private long weightOf(Pending p) {
+        return sizeOf(p) + (p.read ? readBytes : writeBytes);
     }
 
     private static long sizeOf(Pending p) {
@@ -89,7 +103,7 @@ final class SendWindow {
         long cached = raisesFloor() ? sent.writes : writesSinceFloor;
         // A stall looks like a long round trip, so the queue that it has allowed is drained to measure again.
         long limit = raisedMs != NONE && latencyMs >= 2 * roundTripMs ? Limits.WINDOW_BYTES_MIN : bytesMax;
-        return sent.weight() >= Math.min(limit, Limits.PENDING_BYTES_MAX) || (p.sequence != 0 || p.needsSequence)
+        return bytes() >= Math.min(limit, Limits.PENDING_BYTES_MAX) || (p.sequence != 0 || p.needsSequence)
                 && (cached >= Limits.PENDING_MAX || cached * writeBytes >= Limits.RESPONSE_CACHE_BYTES);
     }
 
@@ -102,8 +116,7 @@ final class SendWindow {
             return;
         }
         latencyMs = latencyOf(p, nowMs);
-        long ownBytes = sizeOf(p) + (p.read ? readBytes : writeBytes);
-        if (p.windowBytes < ownBytes + Limits.WINDOW_BYTES_MIN) {
+        if (Math.max(p.windowBytes, bytes()) < weightOf(p) + Limits.WINDOW_BYTES_MIN) {
             measureRoundTrip(p, nowMs);
         }
         roundTripMs = Math.min(roundTripMs, latencyMs);
@@ -138,7 +151,23 @@ final class SendWindow {
             if (bytes < p.windowBytes) {
                 bytesMax = Math.max(Math.min(bytes, bytesMax), Limits.WINDOW_BYTES_MIN);
             }
+            overdueCount++;
+            overdueBytes += weightOf(p);
         }
+    }
+
+    /** A response has arrived for a call that has ended. Its size is no longer known, so it counts as the average. */
+    void answeredLate() {
+        if (overdueCount > 0) {
+            overdueBytes -= overdueBytes / overdueCount--;
+        }
+    }
+
+    /** No earlier request will be answered. */
+    void restart() {
+        endBacklog();
+        overdueCount = 0;
+        overdueBytes = 0;
     }
 
     private static long latencyOf(Pending p, long nowMs) {

@@ -83,6 +83,10 @@ final class ScenarioDriver {
             case "load":
                 load(Long.parseLong(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3]));
                 break;
+            case "batches":
+                commitBatches(peer.nowMs + Long.parseLong(words[1]), Long.parseLong(words[2]),
+                        Long.parseLong(words[3]));
+                break;
             case "count":
                 load.removeIf(Noted::isOver);
                 break;
@@ -164,6 +168,18 @@ final class ScenarioDriver {
                 reply("map_put", "ok");
             }
         }
+    }
+
+    private void commitBatches(long endMs, long commitMs, long putsPerS) {
+        while (peer.nowMs < endMs) {
+            advance(peer.nowMs + 1, true);
+            int count = peer.asked.size();
+            advance(peer.nowMs + commitMs + count * 1000L / putsPerS, true);
+            for (int i = 0; i < count; i++) {
+                reply("map_put", "ok");
+            }
+        }
+        advance(peer.nowMs + 1, true);
     }
 
     private void readInput() {
