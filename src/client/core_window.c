@@ -45,6 +45,11 @@ static uint64_t weight_of(const struct core_window *w, const struct load *load)
     return load->bytes + load->data_reads * w->read_bytes + load->writes * w->write_bytes;
 }
 
+static uint64_t weight_of_one(const struct core_window *w, const struct pending *p)
+{
+    return size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+}
+
 void vxc_window_init(struct core_window *w)
 {
     *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
@@ -141,8 +146,24 @@ static void estimate(uint64_t *expected, uint64_t size)
                                     : *expected - (*expected - size + 7) / 8;
 }
 
-/* The request has had no queue in front of it. A window that has shrunk in vain gets here too, and
- * grows again. */
+/* Whether the latest latency is a round trip without a queue. A window that has shrunk in vain
+ * gets such a sample, and grows again. */
+static bool shows_round_trip(const struct core_window *w, const struct pending *p)
+{
+    const uint64_t light_bytes = weight_of_one(w, p) + VXC_CLIENT_WINDOW_BYTES_MIN;
+
+    if (p->window_bytes >= light_bytes) {
+        return false;
+    }
+    if (vxc_window_bytes(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
+        return true;
+    }
+    /* The requests behind it may have shared its commit. A sharp rise counts nevertheless, until it
+     * is measured again, because a burst would time out in a window that starts from the minimum. */
+    return w->raised_ms == 0 && w->latency_ms > 2 * target_of(w->round_trip_ms) &&
+           !VXC_PLANTED(slow_commit_closes_window);
+}
+
 static void measure_round_trip(struct core_window *w, const struct pending *p, uint64_t now_ms)
 {
     if (w->latency_ms > w->round_trip_ms + VXC_CLIENT_WINDOW_QUEUE_MS) {
@@ -163,15 +184,8 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     if (!p->on_data) { /* others can take long for reasons of their own */
         return;
     }
-    const uint64_t own_bytes = size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
-
     w->latency_ms = latency_of(p, now_ms);
-    /* The requests behind this one count too, because they may have shared its commit. */
-    const uint64_t shared_bytes = VXC_PLANTED(window_widened_by_batch)
-                                      ? p->window_bytes
-                                      : vxc_max_u64(p->window_bytes, vxc_window_bytes(w));
-
-    if (shared_bytes < own_bytes + VXC_CLIENT_WINDOW_BYTES_MIN) {
+    if (shows_round_trip(w, p)) {
         measure_round_trip(w, p, now_ms);
     }
     w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
@@ -199,7 +213,7 @@ void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint6
      * be sent at the offered rate, and later requests would time out behind it. */
     if (!VXC_PLANTED(window_freed_by_timeout)) {
         w->overdue_count++;
-        w->overdue_bytes += size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+        w->overdue_bytes += weight_of_one(w, p);
     }
 }
 

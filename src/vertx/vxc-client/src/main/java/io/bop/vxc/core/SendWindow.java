@@ -116,7 +116,7 @@ final class SendWindow {
             return;
         }
         latencyMs = latencyOf(p, nowMs);
-        if (Math.max(p.windowBytes, bytes()) < weightOf(p) + Limits.WINDOW_BYTES_MIN) {
+        if (showsRoundTrip(p)) {
             measureRoundTrip(p, nowMs);
         }
         roundTripMs = Math.min(roundTripMs, latencyMs);
@@ -130,7 +130,13 @@ final class SendWindow {
         }
     }
 
-    /** The request has had no queue in front of it. A window that has shrunk in vain gets here too, and grows again. */
+    /** Whether the latest latency is a round trip without a queue, or a sharp rise that has yet to be confirmed. */
+    private boolean showsRoundTrip(Pending p) {
+        long lightBytes = weightOf(p) + Limits.WINDOW_BYTES_MIN;
+        return p.windowBytes < lightBytes
+                && (bytes() < lightBytes || raisedMs == NONE && latencyMs > 2 * targetOf(roundTripMs));
+    }
+
     private void measureRoundTrip(Pending p, long nowMs) {
         if (latencyMs > roundTripMs + Limits.WINDOW_QUEUE_MS) {
             raisedMs = nowMs;
