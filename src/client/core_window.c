@@ -9,7 +9,7 @@
  *
  * Under lasting overload, each request would reach the front of the queue just before its deadline,
  * and then time out with an unknown outcome. So late requests fail unsent while the measured
- * throughput shows that the queue is too long. A burst that can finish in time loses nothing.
+ * throughput shows that the queue is too long, or the latency that they cannot succeed. A burst that can finish in time loses nothing.
  */
 #include "client/core_internal.h"
 
@@ -246,6 +246,7 @@ bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t n
 
     return VXC_PLANTED(late_burst_is_shed) ||
            (measured_ms >= margin_ms / 2 &&
-            (double)weight_of(w, &w->waiting) * (double)measured_ms >
-                (double)weight_of(w, &w->answered) * (double)half_ms);
+            (now_ms + vxc_min_u64(w->latency_ms, half_ms) > p->deadline_ms ||
+             (double)weight_of(w, &w->waiting) * (double)measured_ms >
+                 (double)weight_of(w, &w->answered) * (double)half_ms));
 }

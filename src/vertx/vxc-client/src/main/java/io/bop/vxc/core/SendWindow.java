@@ -211,8 +211,8 @@ final class SendWindow {
             answered = new Load();
         }
         long measuredMs = nowMs - lateSinceMs; // not from earlier, because a fault may have caused the backlog
-        return measuredMs >= marginMs / 2
-                && (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs;
+        return measuredMs >= marginMs / 2 && (nowMs + Math.min(latencyMs, halfMs) > p.deadlineMs
+                || (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs);
     }
 
     /** The queue was empty, or the connection is new, so the measured throughput no longer applies. */
