@@ -7,12 +7,21 @@
 #include "client/core_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 /* ---- pings ---- */
 
 static uint64_t ping_interval(const struct vxc_core *core)
 {
     return vxc_max_u64(core->options.ping_interval_ms, 1);
+}
+
+/* Is a response owed that a new connection could get sooner? After packet loss, TCP retransmits
+ * later and later, so in a session, which loses no write by it, that holds for the only server too. */
+static bool is_impatient(const struct vxc_core *core)
+{
+    return core->sent_count + core->window.overdue_count > 0 &&
+           (core->others || (core->session.id != 0 && !VXC_PLANTED(only_connection_is_kept)));
 }
 
 /* Other traffic does not postpone this, because not every response renews the lease. */
@@ -34,7 +43,7 @@ static uint64_t ping_due_ms(const struct vxc_core *core)
     if (core->options.is_scout) {
         return core->heard_ms + VXC_CLIENT_SCOUT_HELLO_MS;
     }
-    if (!core->others || core->sent_count == 0) {
+    if (!is_impatient(core)) {
         return idle_ms;
     }
     asked_ms += VXC_CLIENT_ASK_MS;
@@ -125,7 +134,7 @@ static uint64_t patience(const struct vxc_core *core)
         return core->hello_ms < alone ? core->hello_ms : alone;
     }
     if (!core->others) {
-        return alone;
+        return is_impatient(core) ? vxc_min_u64(2 * others, alone) : alone;
     }
     if (core->state == VXC_CORE_HELLO) {
         others = VXC_CLIENT_HELLO_MS;

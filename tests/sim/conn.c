@@ -287,12 +287,6 @@ bool conn_was_paused(const struct vxc_conn *conn)
     return conn->was_paused;
 }
 
-bool conn_is_cut_off(const struct vxc_conn *conn)
-{
-    return conn->blackholed || vxc_max_u64(conn->to_node_ns, conn->to_client_ns) >
-                                   conn->node->world->now_ns + TCP_DATA_RTO_MS * SIM_MS;
-}
-
 struct node *conn_node(const struct vxc_conn *conn)
 {
     return conn->node;

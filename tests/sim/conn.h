@@ -40,8 +40,6 @@ void conn_break(struct vxc_conn *conn);
 /* The client reads slowly: for this time the node sees a socket without space. */
 void conn_stall(struct vxc_conn *conn, uint64_t duration_ns);
 bool conn_was_paused(const struct vxc_conn *conn); /* by the node, at any time */
-/* The network has lost it for good, or TCP still waits to retransmit on it. */
-bool conn_is_cut_off(const struct vxc_conn *conn);
 struct node *conn_node(const struct vxc_conn *conn);
 struct client *conn_client(const struct vxc_conn *conn);
 const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn); /* or NULL */

@@ -84,11 +84,6 @@ static uint64_t reachable_term(struct pipeline *p)
         now_ns < client->stopped_until_ns || now_ns < client->delayed_until_ns) {
         return 0;
     }
-    /* With a single endpoint, the core keeps a silent connection for much longer. */
-    if (client->conn != NULL && !vxc_router_has_others(&client->router) &&
-        conn_is_cut_off(client->conn)) {
-        return 0;
-    }
     return node_term(primary);
 }
 

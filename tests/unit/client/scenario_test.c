@@ -423,6 +423,8 @@ static bool step(struct run *r, const char *const *w)
         load(r, number(w[1]), number(w[2]), number(w[3]));
     } else if (is(w[0], "batches")) {
         commit_batches(r, number(w[1]), number(w[2]), number(w[3]));
+    } else if (is(w[0], "alone")) {
+        vxc_core_set_others(r->peer.core, false);
     } else if (is(w[0], "count")) {
         r->tally = (struct tally){0};
     } else if (is(w[0], "pause")) {

@@ -111,6 +111,14 @@ final class Patience {
 
     // ---- how long ----
 
+    /**
+     * Whether a response is owed that a new connection could get sooner. After packet loss, TCP retransmits later and
+     * later, so in a session, which loses no write by it, that holds for the only server too.
+     */
+    private boolean isImpatient() {
+        return requests.hasOutstanding() && (others || session.isOpen());
+    }
+
     /** When the next ping is due, if none is open. */
     private long pingDueMs() {
         long idleMs = sentMs + Math.max(pingIntervalMs, 1);
@@ -118,7 +126,7 @@ final class Patience {
             long intervalMs = Math.max(session.leaseMs() / Limits.RENEWALS_PER_LEASE, 1);
             idleMs = Math.min(idleMs, Math.max(session.renewedMs(), pingedMs) + intervalMs);
         }
-        return others && requests.hasOutstanding()
+        return isImpatient()
                 ? Math.min(Math.max(requests.outstandingSinceMs(), heardMs) + Limits.ASK_MS, idleMs) : idleMs;
     }
 
@@ -141,10 +149,10 @@ final class Patience {
         if (phase == Phase.HELLO && helloMs != NEVER) {
             return Math.min(helloMs, aloneMs);
         }
-        if (!others) {
-            return aloneMs;
-        }
         long othersMs = (long) Limits.SILENCE_MS << Math.min(silentCount, 4);
+        if (!others) {
+            return isImpatient() ? Math.min(2 * othersMs, aloneMs) : aloneMs;
+        }
         if (phase == Phase.HELLO) {
             othersMs = Limits.HELLO_MS;
         } else if (session.isOpen()) {

@@ -360,7 +360,7 @@ final class RequestQueue implements SendQueue.Owner {
 
     /** Whether a request on this connection is unanswered. */
     boolean hasOutstanding() {
-        return window.hasSent();
+        return window.hasSent() || window.hasOverdue();
     }
 
     /** Since when {@link #hasOutstanding} has been true. */

@@ -87,6 +87,9 @@ final class ScenarioDriver {
                 commitBatches(peer.nowMs + Long.parseLong(words[1]), Long.parseLong(words[2]),
                         Long.parseLong(words[3]));
                 break;
+            case "alone":
+                core.setOthers(false);
+                break;
             case "count":
                 load.removeIf(Noted::isOver);
                 break;
