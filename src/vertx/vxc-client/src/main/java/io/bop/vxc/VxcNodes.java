@@ -80,6 +80,15 @@ public final class VxcNodes extends Handle<VxcNodes> {
         });
     }
 
+    /**
+     * Watches the nodes like {@link VxcClient#watch}, with this handle's timeout and ordering.
+     *
+     * @hidden
+     */
+    public CompletionStage<Watch> watch(WatchListener listener) {
+        return client.submit(new WatchCall(client, client.watches(), WatchTarget.nodes(), listener, mode));
+    }
+
     /** Sets the info of this session's node, at most 64 KiB. */
     public CompletionStage<Void> setInfo(byte[] info) {
         return done(() -> message(Kind.NODE_SET_INFO, info(info)));

@@ -505,7 +505,7 @@ public final class ClusterNode {
         return session.client();
     }
 
-    /** For reads of the node registry, on which the event bus and health checks depend. */
+    /** The node registry. Its calls are urgent, because locks, the event bus and health checks depend on them. */
     VxcNodes registry() {
         return client().nodes().ordered(Ordering.URGENT);
     }

@@ -1,12 +1,11 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.NodeView;
-import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.VxcNodes;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
-import io.bop.vxc.WatchTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +22,7 @@ final class MemberWatch implements WatchListener {
         <T> CompletionStage<T> run(Supplier<CompletionStage<T>> step);
     }
 
-    private final VxcClient client;
+    private final VxcNodes registry;
     private final Sessions sessions;
     private final Membership members;
     private final NodeDirectory directory;
@@ -34,9 +33,9 @@ final class MemberWatch implements WatchListener {
     private boolean lost;
 
     /** @param beforeLeave runs before listeners learn that a node has left */
-    MemberWatch(VxcClient client, Sessions sessions, Membership members, NodeDirectory directory,
+    MemberWatch(VxcNodes registry, Sessions sessions, Membership members, NodeDirectory directory,
             Runnable beforeLeave) {
-        this.client = client;
+        this.registry = registry;
         this.sessions = sessions;
         this.members = members;
         this.directory = directory;
@@ -45,7 +44,7 @@ final class MemberWatch implements WatchListener {
 
     /** Joins once the watch exists: pipelined, a busy server could reorder the two, and a change would be missed. */
     CompletionStage<Void> start(Attempts attempts, Supplier<CompletionStage<NodeView>> join) {
-        return attempts.run(() -> client.watch(WatchTarget.nodes(), this))
+        return attempts.run(() -> registry.watch(this))
                 .thenCompose(watch -> attempts.run(() -> join(join)));
     }
 
@@ -88,7 +87,7 @@ final class MemberWatch implements WatchListener {
 
     private void read() {
         List<WatchEvent> events = buffered;
-        Stages.whenDone(client.nodes().view(), (view, failure) -> {
+        Stages.whenDone(registry.view(), (view, failure) -> {
             if (lost || events != buffered) {
                 return;
             }

@@ -159,7 +159,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         epoch = client.epoch();
         String obsoleteMap = Arrays.equals(cluster, clusterId) && session > id ? null : HaRegistry.MAP;
         CompletionStage<Void> addresses = node.registrations.sessionStarted();
-        return new MemberWatch(client, node.sessions, node.members, node.directory, node.registrations::flush)
+        return new MemberWatch(node.registry(), node.sessions, node.members, node.directory, node.registrations::flush)
                 .start(attempts, () -> register(obsoleteMap))
                 .thenCompose(done -> {
                     clusterId = cluster;
@@ -172,7 +172,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     private CompletionStage<NodeView> register(String obsoleteMap) {
         byte[] info = node.info() == null ? NO_INFO : NodeInfos.encode(node.info());
         if (!isJoining() || config.ephemeral().isEmpty()) {
-            return client.nodes().joinWithView(node.id(), info, obsoleteMap);
+            return node.registry().joinWithView(node.id(), info, obsoleteMap);
         }
         return new EphemeralStart(config, node.dispatcher, reason -> obstacle = reason)
                 .run(() -> client.nodes().start(node.id(), info, obsoleteMap, config.ephemeral()));
