@@ -21,6 +21,7 @@ final class NodeMain {
     private final Node node;
     private final Map<String, FencedLock> locks = new HashMap<>();
     private LockWorkload workload;
+    private OrderedWriter writer;
 
     private NodeMain(Node node) {
         this.node = node;
@@ -58,6 +59,16 @@ final class NodeMain {
             locks.put(name, lock);
             return lock.fencingToken();
         }).otherwise(0L));
+    }
+
+    /** Returns "done", or what the check has found. */
+    private static String check(Runnable assertions) {
+        try {
+            assertions.run();
+            return "done";
+        } catch (AssertionError e) {
+            return e.getMessage();
+        }
     }
 
     private String answer(String[] words) {
@@ -100,6 +111,16 @@ final class NodeMain {
             case "token-before-fault":
                 workload.tokenBeforeFault = Long.parseLong(words[1]);
                 return "done";
+            case "start-writes":
+                writer = OrderedWriter.deploy(node, words[1], Long.parseLong(words[2]));
+                writer.startStream();
+                return "done";
+            case "await-writes":
+                return check(() -> writer.awaitProgress(Integer.parseInt(words[1])));
+            case "verify-writes":
+                return check(writer::verify);
+            case "summarize-writes":
+                return writer.summary();
             case "relock":
                 return String.valueOf(relock(words[1]));
             case "worker":
