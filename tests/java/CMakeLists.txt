@@ -70,6 +70,7 @@ foreach(line IN LISTS lines)
 endforeach()
 
 vxc_add_test(java.boundary TIER java COMPILES REQUIRES build.java COMMAND tests/java/boundary/run)
+vxc_add_test(java.planted TIER java COMPILES REQUIRES build.java COMMAND tests/java/planted/run)
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
 vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
     COMMAND tests/integration/install/documents.sh --java docs/tutorial.md)
