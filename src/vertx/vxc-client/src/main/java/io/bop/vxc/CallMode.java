@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 
 /** The settings that a {@link Handle} applies to each of its calls. Immutable. */
 final class CallMode {

@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.concurrent.CompletionStage;

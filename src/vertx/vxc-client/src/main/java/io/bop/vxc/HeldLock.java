@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;

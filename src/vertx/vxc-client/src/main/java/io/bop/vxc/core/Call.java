@@ -1,7 +1,6 @@
 package io.bop.vxc.core;
 
 import io.bop.vxc.VxcException;
-import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.function.Consumer;

@@ -8,7 +8,7 @@ import java.util.Set;
 /**
  * Decides which unsent call passes the others, so that lock calls and registrations do not wait behind unrelated data.
  *
- * <p>{@link io.bop.vxc.impl.Ordering} has the rules. If several urgent calls have predecessors, their lanes take turns,
+ * <p>{@link Ordering} has the rules. If several urgent calls have predecessors, their lanes take turns,
  * so a long series does not delay a short one.
  */
 final class Lanes {

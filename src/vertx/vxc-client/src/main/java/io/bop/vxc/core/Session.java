@@ -4,7 +4,6 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
-import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.ArrayDeque;

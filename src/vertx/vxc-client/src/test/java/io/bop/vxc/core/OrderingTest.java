@@ -1,10 +1,10 @@
 package io.bop.vxc.core;
 
+import static io.bop.vxc.core.Ordering.ACROSS_SESSIONS;
+import static io.bop.vxc.core.Ordering.SUBMISSION;
+import static io.bop.vxc.core.Ordering.URGENT;
 import static io.bop.vxc.core.Peer.NONE;
 import static io.bop.vxc.core.Peer.bytes;
-import static io.bop.vxc.impl.Ordering.ACROSS_SESSIONS;
-import static io.bop.vxc.impl.Ordering.SUBMISSION;
-import static io.bop.vxc.impl.Ordering.URGENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +12,6 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.core.Peer.Asked;
 import io.bop.vxc.core.Peer.Noted;
-import io.bop.vxc.impl.Ordering;
 import io.bop.vxc.wire.Kind;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -5,6 +5,7 @@ import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.core.Ordering;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import java.util.concurrent.CompletableFuture;
@@ -60,8 +61,9 @@ final class DataAccess {
 
     <H extends DataHandle<H>, T> CompletionStage<T> send(Function<VxcClient, H> object,
             Function<H, CompletionStage<T>> request) {
-        CompletionStage<T> sent = node.onData(session, (client, ordering) -> {
-            H handle = object.apply(client).direct().inSession(session).ordered(ordering.in(fence).in(lane));
+        Ordering ordering = node.orderOfData(session).in(fence).in(lane);
+        CompletionStage<T> sent = node.inSession(session, client -> {
+            H handle = object.apply(client).direct().inSession(session).ordered(ordering);
             return request.apply(fence == null ? handle : handle.fencedBy(fence));
         });
         if (fence == null || !captured) {

@@ -3,7 +3,7 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.WatchEvent;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

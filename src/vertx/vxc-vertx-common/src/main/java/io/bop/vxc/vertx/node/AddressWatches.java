@@ -6,7 +6,7 @@ import io.bop.vxc.VxcRegistrations;
 import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -2,7 +2,7 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcClient;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;

@@ -4,7 +4,7 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcLock;
 import io.bop.vxc.VxcNodes;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
@@ -40,7 +40,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -414,13 +413,22 @@ public final class ClusterNode {
     }
 
     /**
-     * Runs a call on shared data, which must use the given ordering. Its writes keep their place if the session
-     * expires, unless {@code session} is not 0: the call must then bind them to that session.
+     * The same if {@code session} is 0. Otherwise it must bind its writes to that session, and is not retried.
      *
      * @hidden
      */
-    public <T> CompletionStage<T> onData(long session, BiFunction<VxcClient, Ordering, CompletionStage<T>> call) {
-        return call(() -> call.apply(client(), order.ofData(session)));
+    public <T> CompletionStage<T> inSession(long session, Function<VxcClient, CompletionStage<T>> call) {
+        return session == 0 ? inSession(call) : call(() -> call.apply(client()));
+    }
+
+    /**
+     * Returns the place in the send queue for the caller's calls on shared data.
+     *
+     * @param session the only session in which a write may be sent, or 0
+     * @hidden
+     */
+    public Ordering orderOfData(long session) {
+        return order.ofData(session);
     }
 
     /**

@@ -4,7 +4,7 @@ import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcLock;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcRegistrations;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
-import io.bop.vxc.impl.Ordering;
+import io.bop.vxc.core.Ordering;
 import io.bop.vxc.vertx.node.AddressList.Change;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;

@@ -60,7 +60,7 @@ public final class SessionMap {
 
     private <T> Future<T> send(Function<VxcMap, CompletionStage<T>> request) {
         return Contexts.future(node.vertx(),
-                node.onData(0, (client, ordering) -> request.apply(client.map(name).direct().ordered(ordering))));
+                node.inSession(client -> request.apply(client.map(name).direct().ordered(node.orderOfData(0)))));
     }
 
     private static byte[] key(String id) {

@@ -1,4 +1,4 @@
-package io.bop.vxc.impl;
+package io.bop.vxc.core;
 
 import java.util.Arrays;
 
