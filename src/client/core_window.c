@@ -9,7 +9,8 @@
  *
  * Under lasting overload, each request would reach the front of the queue just before its deadline,
  * and then time out with an unknown outcome. So late requests fail unsent while the measured
- * throughput shows that the queue is too long, or the latency that they cannot succeed. A burst that can finish in time loses nothing.
+ * throughput shows that the queue is too long, or if they cannot succeed any more. A burst that can
+ * finish in time loses nothing.
  */
 #include "client/core_internal.h"
 
@@ -243,10 +244,12 @@ bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t n
     }
     /* The throughput is measured from now on, because a fault may have caused the backlog. */
     const uint64_t measured_ms = now_ms - w->late_since_ms;
+    const uint64_t usual_ms =
+        vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms)); /* no stall */
 
     return VXC_PLANTED(late_burst_is_shed) ||
            (measured_ms >= margin_ms / 2 &&
-            (now_ms + vxc_min_u64(w->latency_ms, half_ms) > p->deadline_ms ||
+            (now_ms + usual_ms > p->deadline_ms ||
              (double)weight_of(w, &w->waiting) * (double)measured_ms >
                  (double)weight_of(w, &w->answered) * (double)half_ms));
 }

@@ -211,7 +211,8 @@ final class SendWindow {
             answered = new Load();
         }
         long measuredMs = nowMs - lateSinceMs; // not from earlier, because a fault may have caused the backlog
-        return measuredMs >= marginMs / 2 && (nowMs + Math.min(latencyMs, halfMs) > p.deadlineMs
+        long usualMs = Math.min(latencyMs, 2 * targetOf(roundTripMs)); // without a stall
+        return measuredMs >= marginMs / 2 && (nowMs + usualMs > p.deadlineMs
                 || (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs);
     }
 
