@@ -215,7 +215,7 @@ static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_m
     p->order = core->next_order++;
     core->pending_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    vxc_window_enter(&core->window, p);
+    vxc_window_submit(&core->window, p);
     vxc_send_append(core, p, now_ms);
 }
 

@@ -180,7 +180,7 @@ struct core_window {
     uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */
     uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
     uint64_t late_since_ms; /* since when requests leave the queue late; 0 = not */
-    struct load answered;   /* since then */
+    struct load submitted, answered; /* since then */
     /* Requests that have timed out in flight. They occupy the window until they are answered. */
     uint64_t overdue_count, overdue_bytes;
 };
@@ -406,6 +406,8 @@ void vxc_send_restart(struct vxc_core *core);
 
 /* core_window.c */
 void vxc_window_init(struct core_window *window);
+/* A new request begins to wait. */
+void vxc_window_submit(struct core_window *window, const struct pending *p);
 /* A request enters or leaves its state. */
 void vxc_window_enter(struct core_window *window, const struct pending *p);
 void vxc_window_leave(struct core_window *window, const struct pending *p);

@@ -8,9 +8,8 @@
  * The responses to sequenced writes must also fit into the session's response cache.
  *
  * Under lasting overload, each request would reach the front of the queue just before its deadline,
- * and then time out with an unknown outcome. So late requests fail unsent while the measured
- * throughput shows that the queue is too long, or if they cannot succeed any more. A burst that can
- * finish in time loses nothing.
+ * and then time out with an unknown outcome. So late requests fail unsent while the queue is long
+ * and grows, or if they cannot succeed any more. A backlog that can finish in time loses nothing.
  */
 #include "client/core_internal.h"
 
@@ -54,6 +53,12 @@ static uint64_t weight_of_one(const struct core_window *w, const struct pending 
 void vxc_window_init(struct core_window *w)
 {
     *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
+}
+
+void vxc_window_submit(struct core_window *w, const struct pending *p)
+{
+    add(&w->waiting, p);
+    add(&w->submitted, p);
 }
 
 void vxc_window_enter(struct core_window *w, const struct pending *p)
@@ -240,16 +245,18 @@ bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t n
     }
     if (w->late_since_ms == 0) {
         w->late_since_ms = now_ms;
-        w->answered = (struct load){0};
+        w->submitted = w->answered = (struct load){0};
     }
     /* The throughput is measured from now on, because a fault may have caused the backlog. */
     const uint64_t measured_ms = now_ms - w->late_since_ms;
-    const uint64_t usual_ms =
-        vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms)); /* no stall */
+    /* The latest latency may be that of a stall. */
+    const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms));
+    const uint64_t answered = weight_of(w, &w->answered);
+    const bool is_overloaded =
+        (weight_of(w, &w->submitted) > answered || VXC_PLANTED(shrinking_queue_is_shed)) &&
+        (double)weight_of(w, &w->waiting) * (double)measured_ms >
+            (double)answered * (double)half_ms;
 
     return VXC_PLANTED(late_burst_is_shed) ||
-           (measured_ms >= margin_ms / 2 &&
-            (now_ms + usual_ms > p->deadline_ms ||
-             (double)weight_of(w, &w->waiting) * (double)measured_ms >
-                 (double)weight_of(w, &w->answered) * (double)half_ms));
+           (measured_ms >= margin_ms / 2 && (is_overloaded || now_ms + usual_ms > p->deadline_ms));
 }

@@ -63,7 +63,7 @@ final class PendingList {
     void add(Pending p) {
         link(p, null);
         next = next == null ? p : next;
-        window.count(p, 1);
+        window.submit(p);
     }
 
     void assign(Pending p, long sequence) {

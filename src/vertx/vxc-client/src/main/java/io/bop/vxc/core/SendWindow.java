@@ -45,11 +45,18 @@ final class SendWindow {
     private long roundTripMs; // of one without a queue
     private long raisedMs = NONE; // when it rose sharply, until that is confirmed
     private long lateSinceMs = NONE; // since when calls leave the queue late
-    private Load answered = new Load(); // since then
+    private Load submitted = new Load(); // since then
+    private Load answered = new Load();
     private long overdueCount; // of requests that have timed out in flight, and occupy the window until answered
     private long overdueBytes;
 
     // ---- accounting ----
+
+    /** A new call begins to wait. */
+    void submit(Pending p) {
+        waiting.add(p, 1);
+        submitted.add(p, 1);
+    }
 
     /** @param sign 1 when the call enters its state, and -1 when it leaves it */
     void count(Pending p, int sign) {
@@ -208,12 +215,14 @@ final class SendWindow {
         }
         if (lateSinceMs == NONE) {
             lateSinceMs = nowMs;
+            submitted = new Load();
             answered = new Load();
         }
         long measuredMs = nowMs - lateSinceMs; // not from earlier, because a fault may have caused the backlog
         long usualMs = Math.min(latencyMs, 2 * targetOf(roundTripMs)); // without a stall
-        return measuredMs >= marginMs / 2 && (nowMs + usualMs > p.deadlineMs
-                || (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs);
+        boolean overloaded = submitted.weight() > answered.weight()
+                && (double) waiting.weight() * measuredMs > (double) answered.weight() * halfMs;
+        return measuredMs >= marginMs / 2 && (overloaded || nowMs + usualMs > p.deadlineMs);
     }
 
     /** The queue was empty, or the connection is new, so the measured throughput no longer applies. */
