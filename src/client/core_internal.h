@@ -62,6 +62,7 @@ struct pending {
     uint32_t timeout_ms;   /* from its submission to the deadline */
     uint64_t written_ms;   /* SENT: since when, */
     uint64_t window_bytes; /* and the bytes in flight then, including its own */
+    size_t earlier_reads;  /* of data, that were in flight then */
     /* Of a release or cancel: the acquire whose lock it releases; 0 = not known at submission. */
     uint64_t released_sequence;
     void *data;
@@ -175,6 +176,7 @@ struct load {
 struct core_window {
     struct load sent, waiting;          /* the requests in these states */
     uint64_t read_bytes, write_bytes;   /* the expected size of a response */
+    size_t more_reads;                  /* that may be in flight, beyond the minimum */
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
     uint64_t bytes_max;                 /* of the requests in flight and their responses */
     uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */

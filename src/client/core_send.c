@@ -60,6 +60,7 @@ static int send_next(struct vxc_core *core, uint64_t now_ms)
     if (rv != 0) {
         return rv;
     }
+    p->earlier_reads = window->sent.data_reads;
     vxc_core_move(core, p, PENDING_SENT);
     window->writes_since_floor += !p->read;
     p->window_bytes = vxc_window_bytes(window);

@@ -201,10 +201,11 @@ void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
         vxc_core_fail(core, p, VXC_EBUSY,
                       core->busy_text[0] != '\0' ? core->busy_text
                                                  : "the server is busy; retry later");
-    } else if (is_held) {
-        vxc_core_fail(core, p, VXC_EBUSY,
-                      "the request was not sent, because earlier ones were still in flight: the "
-                      "cluster is slow, or this client writes faster than it; reduce the rate");
+    } else if (is_held && !p->read) {
+        vxc_core_fail(
+            core, p, VXC_EBUSY,
+            "the request was not sent, because earlier ones were still in flight: the "
+            "cluster or the link is slow, or this client writes faster than them; reduce the rate");
     } else {
         (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
                             unasked || p->read ? "" : "; the write may still take effect",

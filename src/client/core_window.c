@@ -99,6 +99,13 @@ static bool fills_cache(const struct vxc_core *core)
            count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
 }
 
+/* A burst of reads can have much larger responses than the reads before it. */
+static bool awaits_read_sizes(const struct core_window *w)
+{
+    return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->more_reads &&
+           !VXC_PLANTED(reads_are_sent_at_once);
+}
+
 /* A single stall looks like a long round trip, and would allow a long queue for as long as the
  * backlog lasts. So once such a queue has formed, it is drained to measure again. */
 static uint64_t bytes_max_now(const struct core_window *w)
@@ -119,7 +126,8 @@ bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
     }
     return !VXC_PLANTED(window_unlimited) &&
            (vxc_window_bytes(&core->window) >= bytes_max_now(&core->window) ||
-            (p->sequence != 0 && fills_cache(core)));
+            (p->sequence != 0 && fills_cache(core)) ||
+            (p->read && p->on_data && awaits_read_sizes(&core->window)));
 }
 
 /* ---- measuring ---- */
@@ -200,6 +208,10 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     /* A fast response to a small load does not show that a larger one would be slow. */
     w->bytes_max =
         vxc_max_u64(bytes, bytes < p->window_bytes ? VXC_CLIENT_WINDOW_BYTES_MIN : w->bytes_max);
+    if (p->read) {
+        w->more_reads = (size_t)vxc_max_u64(VXC_CLIENT_WINDOW_READS_GROWTH * p->earlier_reads,
+                                            w->more_reads * 7 / 8);
+    }
     if (!VXC_PLANTED(window_ignores_responses)) {
         estimate(p->read ? &w->read_bytes : &w->write_bytes, size + RESPONSE_OVERHEAD);
     }

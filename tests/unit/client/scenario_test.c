@@ -279,9 +279,9 @@ static void on_load_reply(void *data, const struct vxc_reply *reply)
     tally->unknown += reply->code != 0 && reply->code != VXC_EBUSY;
 }
 
-static void burst(struct run *r, unsigned count)
+static void burst(struct run *r, unsigned count, bool reads)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_MAP_PUT);
+    struct vxc_request request = vxc_request(reads ? VXC_CALL_MAP_GET : VXC_CALL_MAP_PUT);
 
     request.name = vxc_text("load");
     request.key = vxc_text("");
@@ -298,7 +298,7 @@ static void burst(struct run *r, unsigned count)
 static void load(struct run *r, uint64_t ms, uint64_t calls_per_s, uint64_t responses_per_s)
 {
     for (uint64_t i = 0; i < ms; i++) {
-        burst(r, (unsigned)((i + 1) * calls_per_s / 1000 - i * calls_per_s / 1000));
+        burst(r, (unsigned)((i + 1) * calls_per_s / 1000 - i * calls_per_s / 1000), false);
         advance(r, 1, true);
         if ((i + 1) * responses_per_s / 1000 > i * responses_per_s / 1000) {
             (void)reply(r, "map_put", "ok"); /* if there is one */
@@ -418,7 +418,7 @@ static bool step(struct run *r, const char *const *w)
     if (is(w[0], "wait") || is(w[0], "idle")) {
         advance(r, number(w[1]), is(w[0], "idle"));
     } else if (is(w[0], "burst")) {
-        burst(r, number(w[1]));
+        burst(r, number(w[1]), is(w[2], "gets"));
     } else if (is(w[0], "load")) {
         load(r, number(w[1]), number(w[2]), number(w[3]));
     } else if (is(w[0], "batches")) {

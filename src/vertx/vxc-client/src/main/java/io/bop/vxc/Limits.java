@@ -47,6 +47,10 @@ public final class Limits {
     public static final int WINDOW_BYTES_MIN = 64 << 10;
     /** Bytes in flight until a latency has been measured: one second of the slowest supported link. */
     public static final int WINDOW_BYTES_FIRST = 1 << 20;
+    /** Reads that may be in flight until their responses show how large they are. */
+    public static final int WINDOW_READS_MIN = 16;
+    /** Further reads that are allowed for each one that was in flight beside an answered read. */
+    public static final int WINDOW_READS_GROWTH = 8;
     /** Milliseconds that sent requests may queue behind each other: enough to keep a server busy. */
     public static final int WINDOW_QUEUE_MS = 50;
     /** An overloading client sends a request only with this fraction of its timeout to spare. */

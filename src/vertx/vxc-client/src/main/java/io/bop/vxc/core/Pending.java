@@ -43,6 +43,7 @@ final class Pending {
     Output.Receipt receipt; // of the latest attempt
     long writtenMs; // SENT: since when,
     long windowBytes; // and the bytes in flight then, including its own
+    long otherReads; // of data, that were in flight then
 
     Pending(Call call, long order, long deadlineMs) {
         this.call = call;

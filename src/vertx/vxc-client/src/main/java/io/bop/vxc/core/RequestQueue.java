@@ -260,9 +260,10 @@ final class RequestQueue implements SendQueue.Owner {
             fail(p, search.noServer(p.call.stale));
         } else if (unsent && (p.wasRefused || queue.isStopped())) {
             fail(p, VxcException.failed(VxcError.EBUSY, busyText));
-        } else if (unsent && observer.mayWrite() && (!p.inSession || hasOpenSession())) {
+        } else if (unsent && !p.read && observer.mayWrite() && (!p.inSession || hasOpenSession())) {
             fail(p, VxcException.failed(VxcError.EBUSY, "the request was not sent, because earlier ones were still in"
-                    + " flight: the cluster is slow, or this client writes faster than it; reduce the rate"));
+                    + " flight: the cluster or the link is slow, or this client writes faster than them; reduce the"
+                    + " rate"));
         } else if (unsent || p.read) {
             fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + search.because()));
         } else {

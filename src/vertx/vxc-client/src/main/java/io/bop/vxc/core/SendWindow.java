@@ -39,6 +39,7 @@ final class SendWindow {
     private final Load waiting = new Load();
     private long readBytes; // the expected size of a response
     private long writeBytes;
+    private long moreReads; // that may be in flight, beyond the minimum
     private long writesSinceFloor; // sent since the floor was last allowed to advance
     private long bytesMax = Limits.WINDOW_BYTES_FIRST;
     private long latencyMs; // of the latest response
@@ -71,6 +72,7 @@ final class SendWindow {
             writesSinceFloor = serverKeepsOrder || sent.writes == 1 ? sent.writes : writesSinceFloor + 1;
         }
         p.windowBytes = bytes();
+        p.otherReads = sent.dataReads - 1;
         p.writtenMs = nowMs;
     }
 
@@ -107,6 +109,9 @@ final class SendWindow {
         if (sent.count >= Limits.PENDING_MAX || p.kind == Kind.SESSION_CLOSE && sent.writes > 0) {
             return true;
         }
+        if (p.read && p.onData && sent.dataReads >= Limits.WINDOW_READS_MIN + moreReads) {
+            return true; // a burst of reads can have much larger responses than the reads before it
+        }
         long cached = raisesFloor() ? sent.writes : writesSinceFloor;
         // A stall looks like a long round trip, so the queue that it has allowed is drained to measure again.
         long limit = raisedMs != NONE && latencyMs >= 2 * roundTripMs ? Limits.WINDOW_BYTES_MIN : bytesMax;
@@ -131,6 +136,7 @@ final class SendWindow {
         // A fast response to a small load does not show that a larger one would be slow.
         bytesMax = Math.max(bytes, bytes < p.windowBytes ? Limits.WINDOW_BYTES_MIN : bytesMax);
         if (p.read) {
+            moreReads = Math.max(Limits.WINDOW_READS_GROWTH * p.otherReads, moreReads * 7 / 8);
             readBytes = estimate(readBytes, size + RESPONSE_OVERHEAD);
         } else {
             writeBytes = estimate(writeBytes, size + RESPONSE_OVERHEAD);

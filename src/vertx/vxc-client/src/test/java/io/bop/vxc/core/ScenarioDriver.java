@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.LongStream;
 
 /** Executes the steps that tests/scenarios/README.md describes. A lock's token is the sequence of its acquire. */
 final class ScenarioDriver {
@@ -78,7 +79,12 @@ final class ScenarioDriver {
                 advance(peer.nowMs + Long.parseLong(words[1]), words[0].equals("idle"));
                 break;
             case "burst":
-                burst(Long.parseLong(words[1]));
+                if (words.length > 2) {
+                    LongStream.range(0, Long.parseLong(words[1]))
+                            .forEach(i -> load.add(peer.call(LOAD_TIMEOUT_MS, false, Kind.MAP_GET, NONE, NONE)));
+                } else {
+                    burst(Long.parseLong(words[1]));
+                }
                 break;
             case "load":
                 load(Long.parseLong(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3]));
