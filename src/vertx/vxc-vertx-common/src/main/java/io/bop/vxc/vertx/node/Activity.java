@@ -14,6 +14,7 @@ final class Activity implements CallObserver {
         void lockWaitEnded(long durationNs, Throwable failure);
     }
 
+    final LongAdder successes = new LongAdder(); // of calls
     final LongAdder sessionLosses = new LongAdder();
     final LongAdder lockSessionLosses = new LongAdder();
     final LongAdder lockWaiters = new LongAdder();
@@ -21,6 +22,9 @@ final class Activity implements CallObserver {
 
     @Override
     public void completed(String operation, long durationNs, VxcException failure) {
+        if (failure == null) {
+            successes.increment();
+        }
         for (Observer observer : observers) {
             observer.completed(operation, durationNs, failure);
         }

@@ -113,17 +113,20 @@ final class CloseSequence {
 
     /**
      * Returns the outcome of a step, or {@code null} if the cluster is silent. The step itself may be slow, so a read
-     * that precedes it decides that.
+     * that precedes it decides that, or any call that is in flight before that read.
      *
      * @param connectedMs a longer limit for an open connection
      */
     private <T> CompletableFuture<T> unlessSilent(Supplier<CompletionStage<T>> step, long connectedMs) {
         long limitMs = silent ? FURTHER_SILENCE_MS : SILENCE_MS;
         silent = true;
+        long successes = node.activity().successes.sum();
         node.registry().get(node.id()).thenRun(() -> silent = false);
         CompletableFuture<T> result = Stages.unwrapped(step.get());
         Threads.after(limitMs, () -> Threads.after(node.session.isDisconnected() ? 0 : connectedMs - limitMs, () -> {
-            if (silent) {
+            if (node.activity().successes.sum() != successes) {
+                silent = false;
+            } else if (silent) {
                 node.dispatcher.execute(() -> result.complete(null));
             }
         }));

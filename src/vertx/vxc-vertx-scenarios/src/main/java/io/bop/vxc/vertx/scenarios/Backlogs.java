@@ -259,6 +259,16 @@ public abstract class Backlogs extends Scenario {
         }
     }
 
+    /** The first window alone takes longer than Vert.x waits for a silent cluster. */
+    @Test
+    void closingWaitsWhileTheClusterResponds() {
+        int calls = 150;
+        submitBacklog(calls);
+        of(node.vertx.close());
+        Measure.report("unwritten_at_close", calls - Wait.of(operator.map(BACKLOG).size()));
+        Wait.until("all puts are stored", () -> Wait.of(operator.map(BACKLOG).size()) == calls);
+    }
+
     // ---- support ----
 
     /** @param test takes a name for its lock, address or map */
