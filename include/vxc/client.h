@@ -589,7 +589,7 @@ int vxc_client_call(struct vxc_client *client, const struct vxc_request *request
  * later, on the driving thread. On failure it never runs. Errors: VXC_EINVAL, VXC_ETOOBIG,
  * VXC_ENOMEM, VXC_ESESSION (the session was lost), VXC_EBUSY (4096 requests are in flight). A
  * session's writes take effect in submission order or fail, and a read completes after the earlier
- * writes. Without a session, a write that the server refuses as busy can be passed by later ones. */
+ * writes. Without a session, later writes can pass one that the server refuses as busy. */
 typedef void (*vxc_reply_cb)(void *data, const struct vxc_reply *reply);
 int vxc_client_submit(struct vxc_client *client, const struct vxc_request *request, void *data,
                       vxc_reply_cb on_reply);

@@ -17,7 +17,7 @@ static uint64_t ping_interval(const struct vxc_core *core)
 }
 
 /* Is a response owed that a new connection could get sooner? After packet loss, TCP retransmits
- * later and later, so in a session, which loses no write by it, that holds for the only server too. */
+ * later and later, so that holds for the only server too, if a session makes it safe. */
 static bool is_impatient(const struct vxc_core *core)
 {
     return core->sent_count + core->window.overdue_count > 0 &&

@@ -173,7 +173,7 @@ static bool shows_round_trip(const struct core_window *w, const struct pending *
         return true;
     }
     /* The requests behind it may have shared its commit. A sharp rise counts nevertheless, until it
-     * is measured again, because a burst would time out in a window that starts from the minimum. */
+     * is measured again, because a burst would time out while a minimal window grows. */
     return w->raised_ms == 0 && w->latency_ms > 2 * target_of(w->round_trip_ms) &&
            !VXC_PLANTED(slow_commit_closes_window);
 }
