@@ -314,7 +314,10 @@ public final class VxcClient implements AutoCloseable {
 
     // ---- the end ----
 
-    /** Closes the session, if any, and then the client. Calls in flight fail with ECANCELED. Always completes. */
+    /**
+     * Closes the session, if any, behind the earlier calls, and then the client. The calls that remain fail with
+     * ECANCELED. Always completes.
+     */
     public CompletionStage<Void> shutdown() {
         if (!closing.compareAndSet(false, true)) {
             return ended;
