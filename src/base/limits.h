@@ -127,7 +127,7 @@
 /* bytes in flight until a latency has been measured: one second of the slowest supported link */
 #define VXC_CLIENT_WINDOW_BYTES_FIRST (1u * VXC_MIB)
 /* reads that a client may have in flight until their responses show how large they are, and how
- * many more each read that was in flight beside an answered one allows: 4,096 in four round trips */
+ * many more for each read in flight beside an answered one: 4,096 in four round trips */
 #define VXC_CLIENT_WINDOW_READS_MIN    16u
 #define VXC_CLIENT_WINDOW_READS_GROWTH 8u
 /* ms that a client's requests may queue behind each other once they are sent: enough to keep a
