@@ -182,8 +182,8 @@ final class ScenarioDriver {
     private void commitBatches(long endMs, long commitMs, long putsPerS) {
         while (peer.nowMs < endMs) {
             advance(peer.nowMs + 1, true);
-            int count = peer.asked.size();
-            advance(peer.nowMs + commitMs + count * 1000L / putsPerS, true);
+            long count = peer.asked.stream().filter(request -> request.kind() == Kind.MAP_PUT).count();
+            advance(peer.nowMs + commitMs + count * 1000 / putsPerS, true);
             for (int i = 0; i < count; i++) {
                 reply("map_put", "ok");
             }
