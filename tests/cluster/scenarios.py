@@ -383,8 +383,9 @@ def next_protocol(t):
                                                      other.log_text()[marks[other.number]:]),
                        "node %d says that node %d is refused, and what to do" % (other.number, node.number))
         t.pause(0.5, 1)
-        t.check("it waits, and serves nobody", node.alive() and t.cluster.client(
-            "counter", "get", "probe", timeout="300ms", endpoints=t.network.endpoint(node.number)).returncode != 0)
+        t.check("it waits, and follows no primary", node.alive() and t.cluster.status_of(node)["primary_id"] == 0)
+        t.check("a client that knows only this node finds the others", t.cluster.client(
+            "counter", "get", "probe", endpoints=t.network.endpoint(node.number)).returncode == 0)
         t.check("it stops when it is told to", node.stop() == 0)
         node.programs = t.cluster.programs
         node.start()
