@@ -162,24 +162,12 @@ class LockedWritesIT {
     @Test
     void aQueuedWriteUnderALockIsNotSentInTheNextSession() {
         start(1);
-        // Reads that occupy all places until the test ends one, as slow ones would.
-        List<ClientCall<?>> reads = new ArrayList<>();
-        for (int i = 0; i < Limits.PENDING_MAX; i++) {
-            reads.add(new ClientCall<Void>(holder, new Message(Kind.MAP_GET, KEY, KEY), new CallMode(Wait.HANG_MS),
-                    reply -> null) {
-                @Override
-                protected void done(Message reply) {
-                    future.complete(null);
-                }
-            });
-            holder.submit(reads.get(i));
-        }
-        CompletionStage<Void> write = holder.map("m").put(KEY, KEY);
-        reads.forEach(read -> of(read.future));
+        // The steps of a put whose thread is paused before it reaches the client's queue.
+        Message put = new Message(Kind.MAP_PUT, KEY, KEY, KEY, 0L, false);
+        ClientCall<Void> write = new ClientCall<>(holder, put, holder.map("m").modeOf(put), reply -> null);
         of(client(options()).cluster().expireSession(session));
         Wait.until("another session is open",
                 () -> of(holder.openSession(Wait.NEVER_MS).exceptionally(stillOpen -> session)) != session);
-        holder.ended(reads.get(0), null);
-        assertRejected(VxcError.ESESSION, "session", write);
+        assertRejected(VxcError.ESESSION, "session", holder.submit(write));
     }
 }
