@@ -355,6 +355,8 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 /* core_time.c */
 /* Fails a request that has reached its deadline, or that is shed from the send queue. */
 void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
+/* A request has succeeded, which may show that the server is no longer slow. */
+void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
 

@@ -164,6 +164,16 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
                                                             : UINT64_MAX;
 }
 
+/* The longer patience is for a server that is still slow. Without a session it stays, because each
+ * reconnection leaves outcomes unknown. */
+void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+{
+    if (p->sequence != 0 && now_ms < p->written_ms + VXC_CLIENT_SILENCE_MS &&
+        !VXC_PLANTED(patience_never_shrinks)) {
+        core->silent_count = 0;
+    }
+}
+
 static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     const uint64_t since_ms = core->heard_ms != 0 ? core->heard_ms : core->sent_ms;

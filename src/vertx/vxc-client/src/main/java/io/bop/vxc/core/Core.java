@@ -780,6 +780,7 @@ public final class Core {
             throw VxcException.failed(VxcError.EPROTO, p.kind + " got an unexpected response: " + m.kind);
         }
         requests.answered(p, frame.size, nowMs);
+        patience.succeeded(p, nowMs);
         if (p.renewsLease() && mayWrite()) {
             session.renew(p.receipt, nowMs);
         }

@@ -63,6 +63,16 @@ final class Patience {
         }
     }
 
+    /**
+     * The longer patience is for a server that is still slow. Without a session it stays, because each reconnection
+     * leaves outcomes unknown.
+     */
+    void succeeded(Pending p, long nowMs) {
+        if (p.sequence != 0 && nowMs < p.writtenMs + Limits.SILENCE_MS) {
+            silentCount = 0;
+        }
+    }
+
     void heard(long nowMs) {
         heardMs = nowMs;
     }
