@@ -119,9 +119,9 @@ void vxc_core_enter(struct vxc_core *core)
 
 static void leave_state(struct vxc_core *core, struct pending *p)
 {
-    vxc_window_leave(&core->window, p);
     if (p->state == PENDING_SENT) {
         core->sent_count--;
+        vxc_window_remove(&core->window, p);
     } else if (p->state == PENDING_QUEUED) {
         vxc_waiters_leave(core, p);
     }
@@ -131,7 +131,6 @@ void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state 
 {
     leave_state(core, p);
     p->state = state;
-    vxc_window_enter(&core->window, p);
     core->sent_count += state == PENDING_SENT;
     if (state == PENDING_QUEUED) {
         vxc_waiters_enter(core, p);
@@ -215,7 +214,6 @@ static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_m
     p->order = core->next_order++;
     core->pending_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    vxc_window_submit(&core->window, p);
     vxc_send_append(core, p, now_ms);
 }
 

@@ -185,8 +185,12 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
                        now_ms);
     if (reply.code == 0) {
         vxc_window_on_response(&core->window, p, frame->size, now_ms);
-        vxc_core_note_prompt(core, p, now_ms);
-        vxc_send_fail_overtaken(core, p);
+        if (core->silent_count > 0) {
+            vxc_core_note_prompt(core, p, now_ms);
+        }
+        if (core->send.is_stopped) {
+            vxc_send_fail_overtaken(core, p);
+        }
         note_seen(&core->session, p, reply.index);
         core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
     }

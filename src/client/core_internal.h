@@ -174,7 +174,7 @@ struct load {
 };
 
 struct core_window {
-    struct load sent, waiting;          /* the requests in these states */
+    struct load listed, sent; /* all requests but the queued acquires, and those in flight */
     uint64_t read_bytes, write_bytes;   /* the expected size of a response */
     size_t more_reads;                  /* that may be in flight, beyond the minimum */
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
@@ -410,11 +410,12 @@ void vxc_send_restart(struct vxc_core *core);
 
 /* core_window.c */
 void vxc_window_init(struct core_window *window);
-/* A new request begins to wait. */
-void vxc_window_submit(struct core_window *window, const struct pending *p);
-/* A request enters or leaves its state. */
-void vxc_window_enter(struct core_window *window, const struct pending *p);
-void vxc_window_leave(struct core_window *window, const struct pending *p);
+/* A request joins or leaves the list of pending requests. */
+void vxc_window_list(struct core_window *window, const struct pending *p);
+void vxc_window_unlist(struct core_window *window, const struct pending *p);
+/* A request enters or leaves PENDING_SENT. */
+void vxc_window_add(struct core_window *window, struct pending *p, uint64_t now_ms);
+void vxc_window_remove(struct core_window *window, const struct pending *p);
 /* The bytes in flight, including the expected responses. */
 uint64_t vxc_window_bytes(const struct core_window *window);
 /* Whether this request, the next one, must wait for a response. */

@@ -60,11 +60,8 @@ static int send_next(struct vxc_core *core, uint64_t now_ms)
     if (rv != 0) {
         return rv;
     }
-    p->earlier_reads = window->sent.data_reads;
     vxc_core_move(core, p, PENDING_SENT);
-    window->writes_since_floor += !p->read;
-    p->window_bytes = vxc_window_bytes(window);
-    p->written_ms = now_ms;
+    vxc_window_add(window, p, now_ms);
     core->send.next = TAILQ_NEXT(p, link);
     return 0;
 }
@@ -90,6 +87,7 @@ static uint64_t restart_ms(const struct vxc_core *core)
 void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     TAILQ_INSERT_TAIL(&core->pending, p, link);
+    vxc_window_list(&core->window, p);
     if (core->send.next != NULL) {
         return;
     }
@@ -106,6 +104,7 @@ void vxc_send_unlink(struct vxc_core *core, struct pending *p)
         core->send.next = TAILQ_NEXT(p, link);
     }
     TAILQ_REMOVE(&core->pending, p, link);
+    vxc_window_unlist(&core->window, p);
 }
 
 static void send_or_fail_next(struct vxc_core *core, uint64_t now_ms)
@@ -203,7 +202,7 @@ void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write)
 {
     struct pending *next;
 
-    if (!core->send.is_stopped || core->has_order || write->sequence == 0) {
+    if (core->has_order || write->sequence == 0) {
         return;
     }
     for (struct pending *p = TAILQ_FIRST(&core->pending); p != write; p = next) {

@@ -34,6 +34,7 @@ void vxc_waiters_leave(struct vxc_core *core, struct pending *p)
         after = TAILQ_NEXT(after, link);
     }
     TAILQ_REMOVE(&core->waiters.list, p, link);
+    vxc_window_list(&core->window, p);
     if (after != NULL) {
         TAILQ_INSERT_BEFORE(after, p, link);
     } else {

@@ -55,24 +55,31 @@ void vxc_window_init(struct core_window *w)
     *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
 }
 
-void vxc_window_submit(struct core_window *w, const struct pending *p)
+void vxc_window_list(struct core_window *w, const struct pending *p)
 {
-    add(&w->waiting, p);
-    add(&w->submitted, p);
-}
-
-void vxc_window_enter(struct core_window *w, const struct pending *p)
-{
-    if (p->state != PENDING_QUEUED) {
-        add(p->state == PENDING_SENT ? &w->sent : &w->waiting, p);
+    add(&w->listed, p);
+    if (w->late_since_ms != 0) {
+        add(&w->submitted, p);
     }
 }
 
-void vxc_window_leave(struct core_window *w, const struct pending *p)
+void vxc_window_unlist(struct core_window *w, const struct pending *p)
 {
-    if (p->state != PENDING_QUEUED) {
-        subtract(p->state == PENDING_SENT ? &w->sent : &w->waiting, p);
-    }
+    subtract(&w->listed, p);
+}
+
+void vxc_window_add(struct core_window *w, struct pending *p, uint64_t now_ms)
+{
+    p->earlier_reads = w->sent.data_reads;
+    add(&w->sent, p);
+    w->writes_since_floor += !p->read;
+    p->window_bytes = vxc_window_bytes(w);
+    p->written_ms = now_ms;
+}
+
+void vxc_window_remove(struct core_window *w, const struct pending *p)
+{
+    subtract(&w->sent, p);
 }
 
 uint64_t vxc_window_bytes(const struct core_window *w)
@@ -194,7 +201,9 @@ static void measure_round_trip(struct core_window *w, const struct pending *p, u
 void vxc_window_on_response(struct core_window *w, const struct pending *p, uint64_t size,
                             uint64_t now_ms)
 {
-    add(&w->answered, p);
+    if (w->late_since_ms != 0) {
+        add(&w->answered, p);
+    }
     if (!p->on_data) { /* others can take long for reasons of their own */
         return;
     }
@@ -263,11 +272,11 @@ bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t n
     const uint64_t measured_ms = now_ms - w->late_since_ms;
     /* The latest latency may be that of a stall. */
     const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms));
+    const uint64_t waiting = weight_of(w, &w->listed) - weight_of(w, &w->sent);
     const uint64_t answered = weight_of(w, &w->answered);
     const bool is_overloaded =
         (weight_of(w, &w->submitted) > answered || VXC_PLANTED(shrinking_queue_is_shed)) &&
-        (double)weight_of(w, &w->waiting) * (double)measured_ms >
-            (double)answered * (double)half_ms;
+        (double)waiting * (double)measured_ms > (double)answered * (double)half_ms;
 
     return VXC_PLANTED(late_burst_is_shed) ||
            (measured_ms >= margin_ms / 2 && (is_overloaded || now_ms + usual_ms > p->deadline_ms));
