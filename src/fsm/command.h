@@ -35,6 +35,8 @@ enum {
     VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
     VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
     VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
+    VXC_FORMAT_MARKS = 7,        /* large removals are marks, and expiry lags per map */
+    VXC_FORMAT_TRANSIENT = 7,    /* objects can vanish with their last element */
     VXC_FORMAT_LATEST = VXC_FORMAT_ORDER,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* members that support it speak this peer protocol */
 };
@@ -44,6 +46,7 @@ enum vxc_command_flags {
     VXC_COMMAND_LEGACY = 2,   /* from a client of the kinds 1–74: queue position, node-owned */
     VXC_COMMAND_WITHDRAW = 4, /* SESSION_EXPIRE removes only the registrations */
     VXC_COMMAND_SPARE_HOLDER = 8, /* the same, but only if the session holds a lock */
+    VXC_COMMAND_TRANSIENT = 16,   /* an object that this write creates vanishes when it is empty */
 };
 
 enum vxc_scan_what {

@@ -190,6 +190,8 @@ void vxc_fsm_each_session(struct vxc_fsm *fsm,
 void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step);
 /* The name of a namespace, borrowed until the next apply. False: there is none with this id. */
 bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *name);
+/* Counts the namespaces that were ever removed. When it changes, a namespace id may be obsolete. */
+uint64_t vxc_fsm_namespaces_removed(const struct vxc_fsm *fsm);
 /* The legacy session of a node id in a namespace, 0 when there is none. */
 uint64_t vxc_fsm_legacy_session(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 struct vxc_slice node_id);
