@@ -310,6 +310,9 @@
 #define VXC_EVENT_HISTORY_BYTES_MIN (4ull * VXC_MIB)
 #define VXC_EVENT_HISTORY_BYTES_MAX (64ull * VXC_MIB)
 #define VXC_REAP_ROWS_PER_ENTRY     1000u /* due rows reaped at the head of one entry */
+/* Items that the commands of one entry remove themselves, about 3 MiB of changed rows; the rest is
+ * marked. The session of a large Vert.x node fits. Part of state format 7. */
+#define VXC_REMOVAL_ITEMS_PER_ENTRY 8192u
 /* A gap between turns after which reads wait for expiry; twice the longest sleep of the loop. */
 #define VXC_PAUSE_MS_MIN 1000u
 /* ms of later stamps to which a follower's time record applies; it is rewritten after half of that.

@@ -6,7 +6,7 @@ vxc_layer(consensus
         replica_disk.c replica_peers.c replica_primary.c replica_space.c
         replica_epoch.c replica_failover.c replica_lag.c replica_promise.c replica_switchover.c
         placement.c replica_adopt.c replica_members.c replica_sites.c replica_time.c
-        replica_expiry.c replica_topology.c space.c stamp.c
+        replica_reclaim.c replica_topology.c space.c stamp.c
         engine_trail.c replica_remote.c replica_retention.c replica_admission.c write_class.c
         replica_invariant.c delay.c replica_contact.c replica_fitness.c replica_handover.c
         replica_queue.c replica_election.c

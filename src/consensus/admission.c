@@ -19,9 +19,9 @@ const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
     [VXC_WAIT_RECLAIM] =
         {VXC_EBUSY, "reclaim",
          "busy: a disk is full, but earlier writes may still free space; retry later"},
-    [VXC_WAIT_QUOTA] =
-        {VXC_EBUSY, "quota",
-         "busy: the state is near its quota, and earlier writes are in flight; retry later"},
+    [VXC_WAIT_QUOTA] = {VXC_EBUSY, "quota",
+                        "busy: the state is near its quota, and earlier writes or removals are "
+                        "pending; retry later"},
     [VXC_WAIT_COMMIT_BACKLOG] =
         {VXC_EBUSY, "commit_backlog",
          "busy: too many changes are waiting to be written to the state file; retry later"},
@@ -82,7 +82,10 @@ static enum vxc_admission decide_quota(const struct vxc_admission_facts *facts,
         needed - allowance <= facts->quota_left) {
         return VXC_ACCEPT;
     }
-    return facts->quota_in_flight != 0 ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
+    const bool may_fit = needed - allowance - facts->quota_left <= facts->quota_reclaimable &&
+                         !VXC_PLANTED(quota_ignores_reclaimable);
+
+    return facts->quota_in_flight != 0 || may_fit ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
 }
 
 static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,

@@ -68,9 +68,10 @@ struct vxc_admission_facts {
     enum vxc_shortage quorum; /* of the least affected majority of the voters */
     uint64_t quorum_growth;   /* bytes that the state has grown since it has a shortage */
 
-    uint64_t quota_left;      /* bytes; UINT64_MAX without a quota */
-    uint64_t quota_allowance; /* bytes beyond that which are left for session state */
-    uint64_t quota_in_flight; /* bytes that accepted writes may still add */
+    uint64_t quota_left;        /* bytes; UINT64_MAX without a quota */
+    uint64_t quota_allowance;   /* bytes beyond that which are left for session state */
+    uint64_t quota_reclaimable; /* bytes that expired and marked rows may still free */
+    uint64_t quota_in_flight;   /* bytes that accepted writes may still add */
 };
 
 struct vxc_admission_request {

@@ -394,7 +394,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         vxc_replica_on_primary_known(replica);
     }
     vxc_replica_keep_topology(replica, time_ms);
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_expire(replica, time_ms));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_reclaim(replica, time_ms));
     vxc_replica_submit_proposed(replica); /* what being applied brought about */
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
     flush_log(replica);

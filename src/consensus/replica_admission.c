@@ -207,6 +207,7 @@ static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
             vxc_min_u64(a->quota_in_flight, vxc_proposals_bytes(&replica->proposals));
         facts.quota_in_flight = a->quota_in_flight;
         facts.quota_left = quota - vxc_min_u64(quota, used);
+        facts.quota_reclaimable = vxc_fsm_reclaimable_bytes(replica->options.fsm);
         facts.quota_allowance =
             VXC_QUOTA_ALLOWANCE_BYTES - vxc_min_u64(VXC_QUOTA_ALLOWANCE_BYTES, excess);
     }

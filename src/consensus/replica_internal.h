@@ -11,7 +11,7 @@
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
- *   replica_expiry.c   the budget for removing expired map entries
+ *   replica_reclaim.c  the budget for removing expired and marked rows
  *   replica_admission.c  input and results of the admission decision
  *   replica_space.c    disk space measurements, and followers without space
  *   replica_remote.c   replication to standbys in other sites
@@ -40,6 +40,7 @@
 #include "consensus/space.h"
 #include "consensus/stamp.h"
 #include "fsm/expiry.h"
+#include "fsm/reclaim.h"
 
 /* Members of the newest configuration, and as many again that were or will be. */
 enum { VXC_REPLICA_PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX };
@@ -194,7 +195,7 @@ struct vxc_replica_space {
     bool ample;            /* writes need not be checked one by one */
     bool tight;            /* the log keeps no trailing part */
     bool trims_early;      /* a short log has a segment to drop: commit and sync now */
-    bool shrinking;        /* rows of cleared objects are being deleted, or the file compacted */
+    bool shrinking;        /* many absent rows are being deleted, or the file compacted */
     uint64_t live_peak;    /* bytes: the largest size of the state since … */
     uint64_t shrunk_ms;    /* … it last shrank noticeably; 0 = never */
     uint64_t refused_size; /* of the last refused write, until it would fit */
@@ -273,7 +274,7 @@ struct vxc_replica_topology {
     uint64_t due_ms;
 };
 
-struct vxc_replica_expiry {
+struct vxc_replica_reclaim {
     uint64_t term;        /* in which this node was the primary; the rest is valid for that term */
     uint64_t budget_rows; /* that may be removed before the next checkpoint */
     uint64_t earned_rows; /* added to the budget by writes since the last proposal */
@@ -282,9 +283,9 @@ struct vxc_replica_expiry {
     uint64_t window_batches;
     uint64_t expiring_index;            /* of the last entry that does not hold expiry */
     uint64_t examined_rows, stalled_us; /* for expiry; halved with each period */
-    struct vxc_expiry_stats seen;       /* at the last update of the budget */
+    struct vxc_reclaim_stats seen;      /* at the last update of the budget */
     uint64_t seen_commands;             /* likewise */
-    uint64_t proposed_index;            /* of the last EXPIRE command */
+    uint64_t proposed_index;            /* of the last EXPIRE or RECLAIM command */
     uint64_t retry_ms;                  /* after it was rejected */
     uint64_t checkpoint_index;          /* that is awaited; 0 = none */
     uint64_t checkpoint_ms;             /* when it was proposed */
@@ -299,7 +300,7 @@ struct vxc_replica {
     struct vxc_proposals proposals;
     struct vxc_freeze freeze;
     struct vxc_replica_time time;
-    struct vxc_replica_expiry expiry;
+    struct vxc_replica_reclaim reclaim;
     bool stopping;
 
     /* what the owner was told last */
@@ -561,10 +562,10 @@ void vxc_replica_intend(struct vxc_replica *replica, enum vxc_membership_change 
 /* Proposes the record as it is. As vxc_replica_propose(). */
 int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal *proposal);
 
-/* ---- replica_expiry.c ---- */
+/* ---- replica_reclaim.c ---- */
 
-/* Counts expired rows; a primary also proposes their removal. Returns ms until the next call. */
-uint64_t vxc_replica_expire(struct vxc_replica *replica, uint64_t now_ms);
+/* Counts expired rows; a primary also proposes removals. Returns ms until the next call. */
+uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms);
 /* The flags of an entry that this node creates now. */
 uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
 

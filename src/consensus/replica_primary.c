@@ -52,7 +52,7 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
 
     if (rv == 0) {
         if ((flags & VXC_ENTRY_HOLDS_EXPIRY) == 0) {
-            replica->expiry.expiring_index = next->index;
+            replica->reclaim.expiring_index = next->index;
         }
         replica->commands_total += count;
         vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);

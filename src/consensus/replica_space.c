@@ -89,8 +89,9 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
     if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
         vxc_store_stats(replica->options.store, &store);
     }
-    s->shrinking =
-        (s->disk.state.has_garbage || s->disk.state.compacting) && store.pinned_by_pid == 0;
+    s->shrinking = (s->disk.state.has_garbage || s->disk.state.compacting ||
+                    vxc_fsm_plannable_rows(replica->options.fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
+                   store.pinned_by_pid == 0;
     s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
     if (s->disk.state.compacting ||
         s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {

@@ -230,13 +230,27 @@ void vxc_replica_count_time(struct vxc_replica *replica)
 
 bool vxc_replica_has_overdue(struct vxc_replica *replica)
 {
-    const uint64_t due_ms = vxc_fsm_next_deadline_ms(replica->options.fsm);
-
-    if (due_ms == UINT64_MAX) {
+    if (vxc_fsm_next_deadline_ms(replica->options.fsm) == UINT64_MAX) {
         return false;
     }
     detect_pause(&replica->time, boot_ns(replica)); /* requests are read before the turn */
-    return due_ms <= replica->time.overdue_ms;
+    return vxc_fsm_is_overdue(replica->options.fsm, replica->time.overdue_ms);
+}
+
+static bool cannot_store(const struct vxc_replica *replica)
+{
+    return vxc_replica_log_is_blocked(replica) ||
+           replica->admission.quorum >= VXC_SHORTAGE_MEMORY || replica->disk.hangs;
+}
+
+bool vxc_replica_advances(const struct vxc_replica *replica)
+{
+    return replica->ready && !cannot_store(replica);
+}
+
+uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica)
+{
+    return replica->time.overdue_ms;
 }
 
 bool vxc_replica_expire_overdue(struct vxc_replica *replica)
@@ -247,8 +261,7 @@ bool vxc_replica_expire_overdue(struct vxc_replica *replica)
     vxc_replica_submit_tick(replica);
     /* A node that cannot log the expiry must still start, and serve reads and deletes. */
     if ((replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0) ||
-        vxc_replica_log_is_blocked(replica) || replica->admission.quorum >= VXC_SHORTAGE_MEMORY ||
-        replica->disk.hangs) {
+        cannot_store(replica)) {
         replica->time.overdue_ms = 0;
         return false;
     }

@@ -3,13 +3,15 @@
 # sessions.
 vxc_layer(fsm
     SOURCES catch_up.c command.c deadline.c describe.c dump.c expired.c fsm.c horizon.c intended.c json.c limit.c
-        member.c meta.c prefetch.c restore.c settle.c site.c state.c state_sync.c task.c usage.c user.c
+        mark.c member.c meta.c prefetch.c reclaim.c restore.c settle.c site.c state.c state_sync.c task.c usage.c user.c
         objects/counter.c objects/element.c objects/ephemeral.c objects/fencing.c
-        objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c objects/multimap.c
-        objects/namespace.c objects/net_growth.c objects/object.c objects/set.c objects/skip.c objects/transaction.c
+        objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c
+        objects/marked_names.c objects/multimap.c objects/namespace.c objects/namespace_cleanup.c
+        objects/net_growth.c objects/object.c objects/set.c objects/skip.c objects/transaction.c
         sessions/address.c sessions/event_record.c sessions/event_ring.c sessions/event_rows.c
         sessions/feed.c sessions/feed_lists.c sessions/format1_registration.c sessions/format1_resync.c
-        sessions/history.c sessions/node_list.c sessions/node_registry.c sessions/registration.c
+        sessions/history.c sessions/marked_sessions.c
+        sessions/node_list.c sessions/node_registry.c sessions/registration.c
         sessions/registration_resync.c sessions/registration_upgrade.c sessions/session.c
         sessions/session_invariant.c
         sessions/session_owned.c sessions/session_query.c sessions/session_reply.c sessions/session_row.c

@@ -12,14 +12,24 @@
 #include "fsm/deadline.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 #include "fsm/expired.h"
 #include "fsm/expiry.h"
 #include "fsm/horizon.h"
+#include "fsm/mark.h"
 #include "fsm/memory.h"
 #include "fsm/objects/lock_row.h"
 #include "fsm/prefetch_step.h"
 
-enum { DUE_SIZE = 8, HEAD_SIZE = DUE_SIZE + 1, RUN_SIZE = 3 * 8 + 4 };
+enum {
+    DUE_SIZE = 8,
+    HEAD_SIZE = DUE_SIZE + 1,
+    RUN_SIZE = 3 * 8 + 4,
+    /* Checking this many deadlines costs about as much as removing one. Part of state format 7. */
+    SWEEP_ROWS_PER_ITEM = 16,
+    /* The average rate of sweeps that find little, which then take about 1 % of a core. */
+    SWEEP_ROWS_PER_MS = 20,
+};
 
 /* ---- rows ---- */
 
@@ -126,24 +136,34 @@ struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms)
                                vxc_row_key_slice(&from), false);
 }
 
-/* The deadlines of the next run of an EXPIRE command, and the number of those to remove. */
-static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *runs, uint64_t *rows)
+struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t map,
+                                              uint64_t generation)
 {
-    const uint64_t due_ms = vxc_reader_u64(runs);
     struct vxc_row_key prefix;
 
     row_key_of(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
                &prefix);
-    vxc_row_key_u64(&prefix, vxc_reader_u64(runs)); /* the map's id */
-    vxc_row_key_u64(&prefix, vxc_reader_u64(runs)); /* its generation */
-    *rows = vxc_reader_u32(runs);
+    vxc_row_key_u64(&prefix, map);
+    vxc_row_key_u64(&prefix, generation);
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
                                vxc_row_key_slice(&prefix), false);
 }
 
-static bool has_passed(const struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
+/* The deadlines of the next run of an EXPIRE command, and the number of those to remove. */
+static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *runs, uint64_t *rows)
 {
-    return deadline->kind == VXC_DEADLINE_MAP_ENTRY
+    const uint64_t due_ms = vxc_reader_u64(runs);
+    const uint64_t map = vxc_reader_u64(runs);
+    const uint64_t generation = vxc_reader_u64(runs);
+
+    *rows = vxc_reader_u32(runs);
+    return vxc_deadlines_scan_run(fsm, due_ms, map, generation);
+}
+
+static bool has_passed(struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
+{
+    /* From format 7 on, the removal of an entry sends its event if that is still owed. */
+    return deadline->kind == VXC_DEADLINE_MAP_ENTRY && fsm->format < VXC_FORMAT_MARKS
                ? vxc_horizon_covers(fsm, deadline->due_ms, deadline->row)
                : deadline->due_ms <= fsm->stamp_ms;
 }
@@ -235,7 +255,7 @@ static void reap_collected(struct vxc_fsm *fsm)
         if (!vxc_map_entry_due(fsm, deadline.row, deadline.due_ms)) {
             remove_row(fsm, key, 0);
         }
-        fsm->ttls_reaped++;
+        fsm->reclaim.removed++;
     }
 }
 
@@ -287,33 +307,111 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* The row 'd' of `cluster` has the key of the last deadline checked; empty = start at the first. */
-void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
-{
-    const struct vxc_slice position = vxc_slice_of_string("d");
-    struct vxc_row_key from = {0};
-    struct vxc_row_key last = {0};
-    struct vxc_deadline deadline;
-    struct vxc_table_scan *scan;
-    struct vxc_slice key, body;
+/* ---- obsolete deadlines ---- */
 
-    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position, &body) == 0 && body.size != 0 &&
-        body.size <= sizeof from.data) {
-        vxc_row_key_set(&from, body);
-    }
-    scan = vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
-                               vxc_row_key_slice(&from), from.size != 0);
-    for (; count > 0 && vxc_table_scan_next(scan, &key, &body); count--) {
-        vxc_row_key_set(&last, key);
-        if (vxc_deadline_decode(vxc_row_key_slice(&last), &deadline) &&
+/* Checks up to `count` deadlines after *last, which is empty at first and after the end. Returns
+ * the number of those that it has removed, and stops after `removals_max`. */
+static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t count,
+                      uint32_t removals_max)
+{
+    struct vxc_table_scan *scan = vxc_table_scan_open(
+        fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0), vxc_row_key_slice(last), last->size != 0);
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
+    uint32_t removed = 0;
+
+    for (; count > 0 && removed < removals_max; count--) {
+        if (!vxc_table_scan_next(scan, &key, &body)) {
+            last->size = 0;
+            break;
+        }
+        vxc_row_key_set(last, key);
+        if (vxc_deadline_decode(vxc_row_key_slice(last), &deadline) &&
             deadline.kind == VXC_DEADLINE_MAP_ENTRY &&
             !vxc_map_entry_is_current(fsm, deadline.row)) {
-            remove_row(fsm, vxc_row_key_slice(&last), 0);
+            remove_row(fsm, vxc_row_key_slice(last), 0);
+            removed++;
         }
     }
     vxc_table_scan_close(scan);
-    vxc_table_put(fsm->table, VXC_DB_CLUSTER, position,
-                  vxc_slice(last.data, count == 0 ? last.size : 0), vxc_slice(NULL, 0));
+    return removed;
+}
+
+/* The row of `cluster` with the key of the last deadline checked; empty = start at the first. */
+static struct vxc_slice position_key(void)
+{
+    return vxc_slice_of_string("d");
+}
+
+void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
+{
+    struct vxc_row_key last = {0};
+    struct vxc_slice body;
+
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position_key(), &body) == 0 && body.size != 0 &&
+        body.size <= sizeof last.data) {
+        vxc_row_key_set(&last, body);
+    }
+    (void)sweep(fsm, &last, count, UINT32_MAX);
+    vxc_table_put(fsm->table, VXC_DB_CLUSTER, position_key(), vxc_row_key_slice(&last),
+                  vxc_slice(NULL, 0));
+}
+
+/* Of this mark, `version` is the cluster time since which it waits, and `id` the part of its rows
+ * that became obsolete during the running sweep, perhaps before its cursor. */
+void vxc_deadlines_mark(struct vxc_fsm *fsm, uint64_t rows)
+{
+    struct vxc_mark *mark = vxc_mark_find(fsm, VXC_MARK_DEADLINES, vxc_slice(NULL, 0));
+
+    if (rows == 0 || fsm->deadline_count == 0 || fsm->format < VXC_FORMAT_MARKS ||
+        VXC_PLANTED(obsolete_deadlines_stay)) {
+        return;
+    }
+    if (mark == NULL) {
+        mark = vxc_mark_add(fsm, VXC_MARK_DEADLINES, vxc_slice(NULL, 0), 0);
+        mark->version = fsm->stamp_ms;
+        mark->id = 0;
+    }
+    mark->rows = vxc_min_u64(mark->rows + rows, fsm->deadline_count);
+    mark->id = mark->cursor.size != 0 ? vxc_min_u64(mark->id + rows, fsm->deadline_count) : 0;
+    vxc_mark_changed(fsm, mark);
+}
+
+bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark)
+{
+    return mark->cursor.size != 0 || mark->rows * SWEEP_ROWS_PER_ITEM >= fsm->deadline_count ||
+           fsm->stamp_ms - mark->version >= fsm->deadline_count / SWEEP_ROWS_PER_MS;
+}
+
+bool vxc_deadlines_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+{
+    struct vxc_row_key last;
+
+    vxc_row_key_set(&last, mark->cursor);
+    const uint64_t removed =
+        sweep(fsm, &last, VXC_MARK_STEP_ITEMS * SWEEP_ROWS_PER_ITEM, VXC_MARK_STEP_ITEMS);
+
+    *items += VXC_MARK_STEP_ITEMS;
+    mark->rows = vxc_max_u64(mark->rows - vxc_min_u64(mark->rows, removed), mark->id);
+    vxc_mark_set_cursor(fsm, mark, vxc_row_key_slice(&last));
+    if (last.size != 0) {
+        return false;
+    }
+    mark->rows = mark->id;
+    mark->id = 0;
+    mark->version = fsm->stamp_ms;
+    return mark->rows == 0;
+}
+
+void vxc_deadlines_enable_marks(struct vxc_fsm *fsm)
+{
+    struct vxc_slice body;
+
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position_key(), &body) == 0) {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, position_key());
+    }
+    fsm->is_counted_to_horizon = false;
+    vxc_deadlines_mark(fsm, fsm->deadline_count);
 }
 
 /* ---- prefetching ---- */

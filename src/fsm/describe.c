@@ -6,6 +6,7 @@
 
 enum {
     META_WORDS_OFFSET = 1 + 1 + 4 + 4 + 16,
+    FORMAT_7_WORDS = 4,
     MULTIMAP_KEY_TAG = 'k',
 };
 
@@ -40,6 +41,9 @@ static int describe_header(enum vxc_database db, struct vxc_slice key, struct vx
     vxc_json_u64(json, "count", header.count);
     vxc_json_u64(json, "bytes", header.bytes);
     vxc_json_u64(json, "created_index", header.created_index);
+    if ((header.flags & VXC_OBJECT_TRANSIENT) != 0) {
+        vxc_json_bool(json, "transient", true);
+    }
     return 0;
 }
 
@@ -152,12 +156,14 @@ static int describe_namespace(struct vxc_slice key, struct vxc_slice body, struc
 static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
 {
     static const char *const words[] = {
-        "applied_index", "applied_term", "stamp_ms",   "time_ms",       "next_id",
-        "next_token",    "quota_bytes",  "quota_used", "deadlines",     "objects",
-        "counters",      "locks",        "locks_held", "locks_waiting", "nodes",
-        "registrations", "expired_rows",
+        "applied_index", "applied_term", "stamp_ms",    "time_ms",       "next_id",
+        "next_token",    "quota_bytes",  "quota_used",  "deadlines",     "objects",
+        "counters",      "locks",        "locks_held",  "locks_waiting", "nodes",
+        "registrations", "expired_rows", "version_min", "removed_items", "namespaces_removed",
+        "flagged_id",
     };
-    const size_t count = sizeof words / sizeof words[0];
+    const size_t count = sizeof words / sizeof words[0] -
+                         (body.size > 0 && body.data[0] >= VXC_FORMAT_MARKS ? 0 : FORMAT_7_WORDS);
 
     if (vxc_slice_equal(key, vxc_slice_of_string(VXC_INTENDED_KEY))) {
         return vxc_intended_describe(body, json);

@@ -50,6 +50,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
 /* Rows of users, which are among those of the cluster; never their hashes. */
 int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
+int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
 #define VXC_INTENDED_KEY "topology" /* of its row in the meta database */

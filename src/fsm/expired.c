@@ -16,13 +16,13 @@
 
 enum {
     TURN_DIVISOR = 4, /* the count takes this part of the work limit; it may read from disk */
-    /* A command adds less usage than this factor times its size, plus one item. */
-    USAGE_PER_BYTE_MAX = 16,
+    /* The entries of a map of this size are read instead, so it never waits for other maps. */
+    SMALL_MAP_ROWS = 64,
 };
 
 struct run {
     uint64_t due_ms;
-    uint64_t rows;
+    struct vxc_expired_sum sum;
 };
 
 struct group_key {
@@ -155,10 +155,12 @@ void vxc_expired_free(struct vxc_fsm *fsm)
 
 /* ---- runs ---- */
 
-static void add_to_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms)
+static void add_to_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms,
+                       uint64_t bytes)
 {
     if (map->run_count > 0 && map->runs[map->run_count - 1].due_ms == due_ms) {
-        map->runs[map->run_count - 1].rows++;
+        map->runs[map->run_count - 1].sum.rows++;
+        map->runs[map->run_count - 1].sum.bytes += bytes;
         return;
     }
     if (map->run_count == map->run_capacity) {
@@ -170,7 +172,7 @@ static void add_to_run(struct vxc_expired *expired, struct group *map, uint64_t 
         map->run_capacity = map->run_count + map->run_count / 2 + 1;
         map->runs = vxc_must_realloc(map->runs, map->run_capacity, sizeof *map->runs);
     }
-    map->runs[map->run_count++] = (struct run){due_ms, 1};
+    map->runs[map->run_count++] = (struct run){due_ms, {1, bytes}};
     expired->bytes += sizeof(struct run);
 }
 
@@ -182,14 +184,16 @@ static int compare_runs(const void *left, const void *right)
     return (a->due_ms > b->due_ms) - (a->due_ms < b->due_ms);
 }
 
-static void remove_from_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms)
+static void remove_from_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms,
+                            uint64_t bytes)
 {
     struct run *run = bsearch(&(struct run){.due_ms = due_ms}, map->runs + map->first_run,
                               map->run_count - map->first_run, sizeof *run, compare_runs);
 
-    vxc_check(run != NULL && run->rows > 0);
-    run->rows--;
-    while (map->first_run < map->run_count && map->runs[map->first_run].rows == 0) {
+    vxc_check(run != NULL && run->sum.rows > 0);
+    run->sum.rows--;
+    run->sum.bytes -= bytes;
+    while (map->first_run < map->run_count && map->runs[map->first_run].sum.rows == 0) {
         map->first_run++;
         expired->bytes -= sizeof *run;
     }
@@ -219,17 +223,22 @@ static struct group *ensure_map(struct vxc_fsm *fsm, struct group_key key)
         ensure_namespace(fsm->expired, is_current ? header.namespace_id : OBSOLETE));
 }
 
+/* A deadline from before format 6 has no size. */
+static uint64_t size_of(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
+                        struct vxc_slice body)
+{
+    return body.size == sizeof(uint32_t) ? vxc_load_u32(body.data)
+                                         : vxc_map_entry_size(fsm, deadline->row);
+}
+
 static void count_row(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
                       struct vxc_slice body)
 {
     struct group *map = ensure_map(fsm, map_key_of(deadline));
-    struct vxc_expired_sum sum = {.rows = 1};
+    const struct vxc_expired_sum sum = {
+        1, map->parent->key.id != OBSOLETE ? size_of(fsm, deadline, body) : 0};
 
-    if (map->parent->key.id != OBSOLETE) { /* a deadline of an earlier format has no size */
-        sum.bytes = body.size == sizeof(uint32_t) ? vxc_load_u32(body.data)
-                                                  : vxc_map_entry_size(fsm, deadline->row);
-    }
-    add_to_run(fsm->expired, map, deadline->due_ms);
+    add_to_run(fsm->expired, map, deadline->due_ms, sum.bytes);
     add(map, sum);
 }
 
@@ -253,8 +262,8 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
         fsm->uncounted_ms = UINT64_MAX;
         if (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
             fsm->uncounted_ms = deadline.due_ms;
-            fsm->is_counted_to_horizon =
-                fsm->horizon.size != 0 && !vxc_horizon_covers(fsm, deadline.due_ms, deadline.row);
+            fsm->is_counted_to_horizon = fsm->format < VXC_FORMAT_MARKS && fsm->horizon.size != 0 &&
+                                         !vxc_horizon_covers(fsm, deadline.due_ms, deadline.row);
         }
         if (vxc_expired_is_counted(fsm)) {
             fsm->expired->is_awaited = false;
@@ -271,7 +280,7 @@ static uint64_t work_per_turn(const struct vxc_fsm *fsm)
     return fsm->work_limit != 0 ? fsm->work_limit / TURN_DIVISOR : UINT64_MAX;
 }
 
-bool vxc_fsm_count_expired(struct vxc_fsm *fsm)
+bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm)
 {
     if (fsm->expired->bytes >= VXC_EXPIRY_COUNT_BYTES_MAX && !fsm->expired->is_awaited) {
         return false;
@@ -280,14 +289,38 @@ bool vxc_fsm_count_expired(struct vxc_fsm *fsm)
     return !vxc_expired_is_counted(fsm);
 }
 
-static bool op_needs_count(uint16_t op)
+static bool is_large_with_ttls(const struct vxc_fsm *fsm, uint64_t id,
+                               const struct vxc_object_header *header)
 {
-    return op == VXC_OP_MAP_SIZE || op == VXC_OP_MAP_LIST || op == VXC_OP_MAP_CLEAR ||
-           op == VXC_OP_MAP_DESTROY || op == VXC_OP_NODE_JOIN || op == VXC_OP_LIMIT_SET ||
-           op == VXC_OP_LIMIT_LIST;
+    return vxc_object_may_have_ttls(fsm, id, header) &&
+           (header->count > SMALL_MAP_ROWS || VXC_PLANTED(small_map_awaits_count));
 }
 
-static bool list_needs_count(struct vxc_slice list)
+/* Whether it needs the number of entries of the map in `name`. The survey of a transaction asks for
+ * that of a map that it creates. */
+static bool op_needs_size(uint16_t op)
+{
+    return op == VXC_OP_MAP_SIZE || op == VXC_OP_MAP_CLEAR || op == VXC_OP_MAP_DESTROY ||
+           op == VXC_OP_MAP_CREATE || op == VXC_OP_NODE_JOIN;
+}
+
+static bool op_needs_all(uint16_t op)
+{
+    return op == VXC_OP_MAP_LIST || op == VXC_OP_LIMIT_SET || op == VXC_OP_LIMIT_LIST;
+}
+
+static bool item_needs_count(struct vxc_fsm *fsm, uint64_t namespace_id,
+                             const struct vxc_command *c)
+{
+    struct vxc_object *map;
+
+    return op_needs_all(c->op) ||
+           (op_needs_size(c->op) &&
+            vxc_object_find(fsm, VXC_WATCH_MAP, namespace_id, c->name, &map) == 0 && map != NULL &&
+            is_large_with_ttls(fsm, map->id, &map->header));
+}
+
+static bool list_needs_count(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice list)
 {
     struct vxc_command nested;
     struct vxc_slice rest, item;
@@ -297,9 +330,8 @@ static bool list_needs_count(struct vxc_slice list)
         return false;
     }
     while (count-- > 0 && vxc_list_next(&rest, &item) == 0) {
-        /* The survey of a transaction asks for the size of a map that it creates. */
         if (vxc_command_decode(item, &nested) == 0 &&
-            (op_needs_count(nested.op) || nested.op == VXC_OP_MAP_CREATE)) {
+            item_needs_count(fsm, namespace_id, &nested)) {
             return true;
         }
     }
@@ -309,16 +341,18 @@ static bool list_needs_count(struct vxc_slice list)
 static bool needs_count(struct vxc_fsm *fsm, const struct vxc_command *c)
 {
     const uint64_t size = c->name.size + c->key.size + c->value.size + c->expect.size;
-    struct vxc_limit_view limit;
 
     if ((c->op == VXC_OP_TRANSACTION || c->op == VXC_OP_STATE_SYNC) &&
-        (list_needs_count(c->value) || list_needs_count(c->expect))) {
+        (list_needs_count(fsm, c->namespace_id, c->value) ||
+         list_needs_count(fsm, c->namespace_id, c->expect))) {
         return true;
     }
-    return op_needs_count(c->op) ||
+    if (c->op == VXC_OP_NODE_JOIN && fsm->format < VXC_FORMAT_MARKS) {
+        return true; /* it lists and destroys the ephemeral maps */
+    }
+    return item_needs_count(fsm, c->namespace_id, c) ||
            (vxc_op_info(c->op)->write_class != VXC_WRITE_REMOVAL &&
-            vxc_fsm_namespace_limit(fsm, c->namespace_id, &limit) &&
-            limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit);
+            vxc_usage_may_exceed(fsm, c->namespace_id, size));
 }
 
 bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
@@ -330,9 +364,14 @@ bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
     return vxc_expired_is_counted(fsm);
 }
 
-bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, uint16_t op)
+bool vxc_fsm_query_may_await_count(const struct vxc_fsm *fsm, uint16_t op)
 {
-    if (vxc_expired_is_counted(fsm) || !op_needs_count(op)) {
+    return !vxc_expired_is_counted(fsm) && (op_needs_all(op) || op_needs_size(op));
+}
+
+bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, const struct vxc_command *query)
+{
+    if (vxc_expired_is_counted(fsm) || !item_needs_count(fsm, query->namespace_id, query)) {
         return false;
     }
     fsm->expired->is_awaited = true;
@@ -357,16 +396,14 @@ void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size
         vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
         return;
     }
-    remove_from_run(expired, map, deadline.due_ms);
+    remove_from_run(expired, map, deadline.due_ms, size);
     subtract(expired, map, (struct vxc_expired_sum){1, size});
 }
 
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
 {
-    struct group *map;
+    struct group *map = find(fsm->expired, (struct group_key){id, generation});
 
-    vxc_expired_count(fsm, UINT64_MAX);
-    map = find(fsm->expired, (struct group_key){id, generation});
     if (map == NULL) {
         return;
     }
@@ -401,7 +438,7 @@ static void finish_command(struct plan *plan)
 static void plan_map(struct plan *plan, struct group *map, uint64_t rows)
 {
     for (const struct run *run = map->runs + map->first_run; rows > 0; run++) {
-        uint64_t left = vxc_min_u64(rows, run->rows);
+        uint64_t left = vxc_min_u64(rows, run->sum.rows);
 
         rows -= left;
         while (left > 0) {
@@ -447,8 +484,8 @@ static void plan_namespace(struct plan *plan, struct group *space, uint64_t rows
     divide(plan, space, rows, plan_map);
 }
 
-void vxc_fsm_plan_expiry(struct vxc_fsm *fsm, uint64_t rows, void *data,
-                         void (*propose)(void *data, const struct vxc_command *command))
+void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
+                      void (*propose)(void *data, const struct vxc_command *command))
 {
     struct plan plan = {.data = data, .propose = propose};
 
@@ -459,13 +496,84 @@ void vxc_fsm_plan_expiry(struct vxc_fsm *fsm, uint64_t rows, void *data,
 
 /* ---- inspection ---- */
 
-struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
+/* From the entries of the map. */
+static struct vxc_expired_sum read_expired(struct vxc_fsm *fsm, struct group_key map)
 {
+    struct vxc_expired_sum sum = {0};
+    struct vxc_element entry;
+    struct vxc_row_key prefix;
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+
+    vxc_row_key_begin(&prefix);
+    vxc_row_key_u64(&prefix, map.id);
+    vxc_row_key_u64(&prefix, map.generation);
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&prefix),
+                               vxc_row_key_slice(&prefix), false);
+    while (vxc_table_scan_next(scan, &key, &body)) {
+        if (vxc_element_decode(key, prefix.size, body, &entry) == 0 &&
+            vxc_element_is_expired(fsm, key, &entry)) {
+            sum.rows++;
+            sum.bytes += entry.key.size + entry.value.size;
+        }
+    }
+    vxc_table_scan_close(scan);
+    return sum;
+}
+
+/* The rows of a run that precede the horizon of its map. */
+static struct vxc_expired_sum read_run(struct vxc_fsm *fsm, struct group_key map,
+                                       const struct vxc_deadline *horizon)
+{
+    struct vxc_table_scan *scan =
+        vxc_deadlines_scan_run(fsm, horizon->due_ms, map.id, map.generation);
+    struct vxc_expired_sum sum = {0};
+    struct vxc_deadline deadline;
+    struct vxc_slice key, body;
+
+    while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline) &&
+           vxc_slice_compare(deadline.row, horizon->row) < 0) {
+        sum.rows++;
+        sum.bytes += size_of(fsm, &deadline, body);
+    }
+    vxc_table_scan_close(scan);
+    return sum;
+}
+
+static struct vxc_expired_sum sum_before(struct vxc_fsm *fsm, const struct group *map,
+                                         const struct vxc_deadline *horizon)
+{
+    struct vxc_expired_sum sum = read_run(fsm, map->key, horizon);
+
+    for (size_t i = map->first_run; i < map->run_count && map->runs[i].due_ms < horizon->due_ms;
+         i++) {
+        sum.rows += map->runs[i].sum.rows;
+        sum.bytes += map->runs[i].sum.bytes;
+    }
+    return sum;
+}
+
+struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
+                                          const struct vxc_object_header *header)
+{
+    const struct group_key key = {id, header->generation};
+    struct vxc_deadline horizon;
     const struct group *map;
 
+    if (!vxc_object_may_have_ttls(fsm, id, header)) {
+        return (struct vxc_expired_sum){0};
+    }
+    if (!vxc_expired_is_counted(fsm) && !is_large_with_ttls(fsm, id, header)) {
+        return read_expired(fsm, key);
+    }
     vxc_expired_count(fsm, UINT64_MAX);
-    map = find(fsm->expired, (struct group_key){id, generation});
-    return map != NULL ? map->sum : (struct vxc_expired_sum){0};
+    map = find(fsm->expired, key);
+    if (map == NULL) {
+        return (struct vxc_expired_sum){0};
+    }
+    return fsm->format >= VXC_FORMAT_MARKS && vxc_horizon_of_map(fsm, id, &horizon)
+               ? sum_before(fsm, map, &horizon)
+               : map->sum;
 }
 
 uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id)
@@ -480,11 +588,12 @@ bool vxc_fsm_has_expired(const struct vxc_fsm *fsm)
     return fsm->expired->root.sum.rows > 0 || !vxc_expired_is_counted(fsm);
 }
 
-struct vxc_expiry_stats vxc_fsm_expiry_stats(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_expired_rows(const struct vxc_fsm *fsm)
 {
-    return (struct vxc_expiry_stats){.backlog_rows = fsm->expired->root.sum.rows,
-                                     .added_total = fsm->ttls_added,
-                                     .removed_total = fsm->ttls_reaped,
-                                     .examined_total = fsm->ttls_examined,
-                                     .stalled_us_total = fsm->ttls_stalled_us};
+    return fsm->expired->root.sum.rows;
+}
+
+uint64_t vxc_expired_bytes(const struct vxc_fsm *fsm)
+{
+    return fsm->expired->root.sum.bytes;
 }

@@ -1,4 +1,5 @@
-/* The count of expired map entries whose rows still exist (expiry.h). It is not replicated. */
+/* The count of expired map entries whose rows still exist (expiry.h). From format 7 on, it includes
+ * those that are due but wait for their events. It is not replicated. */
 #ifndef VXC_FSM_EXPIRED_H
 #define VXC_FSM_EXPIRED_H
 
@@ -29,8 +30,16 @@ void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size
 /* This generation of a map is about to be cleared or destroyed. */
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
 
-/* Completes the count first. */
-struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
+/* The entries of a map that have expired. For a large map with TTLs, it completes the count. */
+struct vxc_object_header;
+struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
+                                          const struct vxc_object_header *header);
+/* Of the keys and values that are counted. */
+uint64_t vxc_expired_bytes(const struct vxc_fsm *fsm);
+/* Selects up to `rows`, in equal shares for the namespaces and for the maps of each, and passes them
+ * to `propose` as EXPIRE commands. */
+void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
+                      void (*propose)(void *data, const struct vxc_command *command));
 /* Their share of the usage of a namespace (usage.h), as far as they are counted. */
 uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id);
 

@@ -10,10 +10,13 @@
 #include "fsm/dump.h"
 #include "fsm/expired.h"
 #include "fsm/format.h"
+#include "fsm/horizon.h"
+#include "fsm/mark.h"
 #include "fsm/memory.h"
 #include "fsm/meta.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/state.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
@@ -36,6 +39,9 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory for object headers");
     }
     if (rv == 0) {
+        rv = vxc_marks_create(fsm, err);
+    }
+    if (rv == 0) {
         rv = vxc_limits_create(fsm, err);
     }
     if (rv == 0) {
@@ -45,6 +51,7 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         rv = vxc_watches_create(fsm, err);
     }
     if (rv == 0) {
+        vxc_sessions_load_marks(fsm);
         rv = vxc_cluster_members_create(fsm, err);
     }
     if (rv == 0) {
@@ -88,7 +95,9 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_watches_free(fsm);
     vxc_sessions_free(fsm);
     vxc_limits_free(fsm);
+    vxc_marks_free(fsm);
     vxc_expired_free(fsm);
+    vxc_buffer_free(&fsm->lanes);
     vxc_free(fsm->skips);
     vxc_free(fsm->searches);
     vxc_buffer_free(&fsm->entry.prefetch.last);
@@ -151,6 +160,8 @@ static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *comm
         fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
     } else if (command->op == VXC_OP_EXPIRE) {
         vxc_deadlines_apply(fsm, command, result);
+    } else if (command->op == VXC_OP_RECLAIM) {
+        vxc_reclaim_apply(fsm, command, result);
     } else {
         vxc_result_unimplemented(result);
     }
@@ -214,6 +225,14 @@ static void complete(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
+/* Its rows could never be found or removed. */
+static bool adds_to_removed_namespace(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    return vxc_op_info(command->op)->write_class != VXC_WRITE_REMOVAL &&
+           command->op != VXC_OP_NAMESPACE_ENSURE &&
+           !vxc_namespace_is_current(fsm, command->namespace_id);
+}
+
 /* One command behind the exactly-once gate. */
 static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result)
@@ -226,7 +245,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     if (command->session != 0) {
         if (command->sequence != 0) {
             rv = vxc_session_admit(fsm, command, result);
-        } else if (vxc_session_find(fsm, command->session) == NULL) {
+        } else if (vxc_session_find_open(fsm, command->session) == NULL) {
             rv = VXC_ESESSION;
         }
     }
@@ -247,6 +266,9 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
         vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
     } else if (fsm->format < vxc_op_info(command->op)->format) {
         vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(command->op));
+    } else if (fsm->namespaces_removed != 0 && adds_to_removed_namespace(fsm, command)) {
+        vxc_result_fail(result, VXC_ENOTFOUND,
+                        "the namespace of this connection was removed; connect again to create it");
     } else if (command->fence.token == 0 || vxc_lock_fence_admit(fsm, command, result)) {
         execute(fsm, command, result);
     }
@@ -286,6 +308,7 @@ static void finish_entry(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
     fsm->applied_term = term;
     fsm->applied_position = 0;
     fsm->ordinal = 0;
+    fsm->removed_items = 0;
 }
 
 static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
@@ -524,8 +547,12 @@ bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
         command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
     uint64_t items = command->value.size / BYTES_PER_ITEM;
 
-    if (command->op == VXC_OP_EXPIRE) { /* the disk reserve covers one batch per entry */
+    /* The disk reserve covers one batch per entry. */
+    if (command->op == VXC_OP_EXPIRE || command->op == VXC_OP_RECLAIM) {
         return command->value.size != 0;
+    }
+    if (command->op == VXC_OP_NAMESPACE_PRUNE) {
+        return true;
     }
     if (command->op == VXC_OP_LIMIT_SET) { /* it may have to measure a namespace */
         return fsm->work_limit != 0 && command->a == VXC_RESOURCE_NAMESPACE_BYTES;
@@ -596,6 +623,7 @@ void vxc_fsm_write_back(struct vxc_fsm *fsm)
     vxc_objects_flush(fsm);
     vxc_sessions_flush(fsm);
     vxc_limits_flush(fsm);
+    vxc_marks_flush(fsm);
     vxc_meta_flush(fsm);
 }
 
@@ -646,7 +674,16 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm)
 
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm)
 {
-    return vxc_min_u64(fsm->next_due_ms, fsm->next_expiry_ms);
+    return vxc_min_u64(fsm->next_due_ms, vxc_horizon_next_ms(fsm));
+}
+
+bool vxc_fsm_is_overdue(struct vxc_fsm *fsm, uint64_t time_ms)
+{
+    if (fsm->format >= VXC_FORMAT_MARKS && fsm->stamp_ms >= time_ms &&
+        !VXC_PLANTED(late_events_delay_readiness)) {
+        return fsm->next_due_ms <= time_ms;
+    }
+    return vxc_fsm_next_deadline_ms(fsm) <= time_ms;
 }
 
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm)

@@ -16,7 +16,8 @@
  *
  * The end of a session is one command. It removes what the session owned: registrations first, with
  * their events, then locks and queue places, whose grants follow, then watches, then the node,
- * whose node-left event comes last, then the session.
+ * whose node-left event comes last, then the session. If that is too much for one entry, it leaves a
+ * mark instead (mark.h), as every large removal does.
  *
  * An entry that exceeds the work limit (vxc_fsm_limit_work) pauses, also within a long command, and
  * vxc_fsm_continue() resumes it. Pauses are local to a node and do not change the resulting state.
@@ -157,6 +158,9 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm);
 /* Next due time of a TTL or lock wait; UINT64_MAX when none: an idle primary ticks then. May be too
  * early when the first deadline was withdrawn since; the tick then finds nothing to do. */
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm);
+/* Whether something that was due by this time is still visible. From format 7 on, that excludes the
+ * entries that only wait for their events (vxc_fsm_query_is_late). */
+bool vxc_fsm_is_overdue(struct vxc_fsm *fsm, uint64_t time_ms);
 /* True when the state knows to which cluster it belongs. A restored one knows before its log
  * bootstraps. */
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm);

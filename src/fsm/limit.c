@@ -28,6 +28,8 @@ enum {
      * number of live ones. */
     TTL_WRITES_PER_SWEEP = 128,
     DEADLINES_PER_SWEEP = 2 * TTL_WRITES_PER_SWEEP,
+    /* A command adds less usage than this factor times its size, plus one item. */
+    USAGE_PER_BYTE_MAX = 16,
 };
 
 const char vxc_text_namespace_bytes[] = "the namespace has reached its byte limit: delete data, or "
@@ -291,13 +293,21 @@ void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
     }
 }
 
-/* Clearing a map leaves the deadlines of its entries behind, and they count for no namespace.
- * Without the sweep, writing and clearing in turn would grow the state past any limit. */
+bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
+{
+    struct vxc_limit_view limit;
+
+    return vxc_fsm_namespace_limit(fsm, namespace_id, &limit) &&
+           limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit;
+}
+
+/* Before format 7, nothing else removes the deadlines of a cleared map, which count for no
+ * namespace. Writing and clearing in turn would then grow the state past any limit. */
 void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     struct limit *limit = find_namespace(fsm, namespace_id);
 
-    if (limit != NULL) {
+    if (limit != NULL && fsm->format < VXC_FORMAT_MARKS) {
         mark_dirty(fsm->limits, limit);
         if (++limit->ttl_writes % TTL_WRITES_PER_SWEEP == 0) {
             vxc_deadlines_sweep(fsm, DEADLINES_PER_SWEEP);
@@ -324,6 +334,11 @@ static bool drop(struct vxc_fsm *fsm, struct limit *limit)
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, limit->key);
     detach(fsm, limit);
     return true;
+}
+
+void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    (void)drop(fsm, find_namespace(fsm, namespace_id)); /* it may have none */
 }
 
 void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user)
@@ -384,7 +399,8 @@ static void add_namespace(struct vxc_fsm *fsm, const struct vxc_command *command
     struct vxc_result space = {0};
     struct measure *measure;
 
-    vxc_namespace_apply(fsm, command, &space);
+    vxc_namespace_apply(
+        fsm, &(struct vxc_command){.op = VXC_OP_NAMESPACE_ENSURE, .name = command->name}, &space);
     if (space.code != 0) {
         *result = space;
         return;

@@ -374,10 +374,13 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     if (key.size > 0 && key.data[0] == 'l') {
         return vxc_limit_describe_row(body, json);
     }
+    if (key.size > 0 && key.data[0] == 'r') {
+        return vxc_mark_describe_row(key, body, json);
+    }
     if (key.size > 0 && (key.data[0] == 't' || key.data[0] == 'f')) {
         return vxc_site_describe_row(key, body, json);
     }
-    if (key.size == 1 && (key.data[0] == 'd' || key.data[0] == 'x')) {
+    if (key.size == 1 && (key.data[0] == 'd' || key.data[0] == 'x' || key.data[0] == 'y')) {
         return VXC_ENOTFOUND; /* positions in the deadlines */
     }
     if (key.size > 0 && key.data[0] != TAG) {

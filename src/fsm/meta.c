@@ -4,7 +4,8 @@
 #include "base/planted.h"
 
 enum {
-    META_WORD_COUNT = 17,
+    META_WORD_COUNT = 21,
+    WORDS_BEFORE_FORMAT_7 = 17,
     META_BODY_SIZE = 1 + 1 + 4 + 4 + 16 + META_WORD_COUNT * 8,
 };
 
@@ -34,9 +35,18 @@ static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
         &fsm->stats.nodes,
         &fsm->stats.registrations,
         &fsm->stats.expired_rows_total,
+        &fsm->version_min,
+        &fsm->removed_items,
+        &fsm->namespaces_removed,
+        &fsm->flagged_id,
     };
 
     memcpy(words, all, sizeof all);
+}
+
+static int word_count(const struct vxc_fsm *fsm)
+{
+    return fsm->format >= VXC_FORMAT_MARKS ? META_WORD_COUNT : WORDS_BEFORE_FORMAT_7;
 }
 
 int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_error *err)
@@ -61,6 +71,8 @@ void vxc_meta_begin(struct vxc_fsm *fsm)
     fsm->format = VXC_FORMAT_LISTS;
     fsm->next_id = 1; /* 0 is the default namespace, and "none" elsewhere */
     fsm->next_token = 1;
+    fsm->flagged_id = UINT64_MAX;
+    fsm->removal_items_max = VXC_REMOVAL_ITEMS_PER_ENTRY;
     fsm->quota_bytes = VXC_QUOTA_BYTES_DEFAULT;
     fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
 }
@@ -85,13 +97,13 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
     fsm->ordinal = vxc_reader_u32(&reader);
     cluster_id = vxc_reader_raw(&reader, sizeof fsm->cluster_id);
     words_of(fsm, words);
-    for (int i = 0; i < META_WORD_COUNT; i++) {
+    for (int i = 0; i < word_count(fsm); i++) {
         *words[i] = vxc_reader_u64(&reader);
     }
     if (!vxc_reader_at_end(&reader)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "row \"fsm\" in database meta has %zu bytes, expected %d", body.size,
-                             META_BODY_SIZE);
+                             META_BODY_SIZE - 8 * (META_WORD_COUNT - word_count(fsm)));
     }
     memcpy(fsm->cluster_id, cluster_id.data, sizeof fsm->cluster_id);
     fsm->flushed_index = fsm->applied_index;
@@ -119,11 +131,11 @@ void vxc_meta_flush(struct vxc_fsm *fsm)
     memcpy(at + 8, fsm->cluster_id, sizeof fsm->cluster_id);
     at += 8 + sizeof fsm->cluster_id;
     words_of(fsm, words);
-    for (int i = 0; i < META_WORD_COUNT; i++) {
+    for (int i = 0; i < word_count(fsm); i++) {
         vxc_store_u64(at, *words[i]);
         at += 8;
     }
-    vxc_table_put(fsm->table, VXC_DB_META, row_key(), vxc_slice(body, sizeof body),
+    vxc_table_put(fsm->table, VXC_DB_META, row_key(), vxc_slice(body, (size_t)(at - body)),
                   vxc_slice(NULL, 0));
     fsm->meta_dirty = false;
     fsm->flushed_index = fsm->applied_index;

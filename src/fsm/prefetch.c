@@ -173,7 +173,7 @@ void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_dead
     if (!takes_item(step)) {
         return;
     }
-    fsm->ttls_examined += needs_row || step->item % DEADLINES_PER_PAGE == 0;
+    fsm->reclaim.examined += needs_row || step->item % DEADLINES_PER_PAGE == 0;
     if (!needs_row || !samples_row(fsm)) {
         return;
     }
@@ -190,7 +190,7 @@ static void read_expired(struct vxc_prefetch_step *step, const struct vxc_comman
     const uint64_t begun_us = vxc_fsm_stalled_us(step->fsm);
 
     vxc_deadlines_prefetch_command(step, command);
-    step->fsm->ttls_stalled_us += vxc_fsm_stalled_us(step->fsm) - begun_us;
+    step->fsm->reclaim.stalled_us += vxc_fsm_stalled_us(step->fsm) - begun_us;
 }
 
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
@@ -206,7 +206,7 @@ bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
     }
     vxc_deadlines_prefetch_entry(&step, &head);
     vxc_horizon_prefetch(&step, &head);
-    fsm->ttls_stalled_us += vxc_fsm_stalled_us(fsm) - begun_us;
+    fsm->reclaim.stalled_us += vxc_fsm_stalled_us(fsm) - begun_us;
     return finish(&step);
 }
 

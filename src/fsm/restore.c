@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "fsm/mark.h"
 #include "fsm/memory.h"
 #include "fsm/settle.h"
 #include "fsm/state.h"
@@ -80,6 +81,26 @@ static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_e
     return rv;
 }
 
+/* The new cluster must not inherit locks or nodes, even for a moment. Other marks can wait. */
+static int reclaim_sessions(struct restore *r, struct vxc_error *err)
+{
+    struct vxc_mark *mark = r->fsm->marks->by_key;
+    uint64_t items = 0;
+    int rv = 0;
+
+    while (rv == 0 && mark != NULL) {
+        struct vxc_mark *next = mark->by_key.next;
+
+        if ((mark->kind != VXC_MARK_SESSIONS && mark->kind != VXC_MARK_REGISTRATIONS) ||
+            vxc_mark_step(r->fsm, mark, &items)) {
+            mark = next;
+        }
+        rv = check(r, err);
+        rv = rv != 0 ? rv : commit_some(r, err);
+    }
+    return rv;
+}
+
 static int end_sessions(struct restore *r, struct vxc_error *err)
 {
     int rv;
@@ -98,7 +119,7 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
         rv = rv != 0 ? rv : commit_some(r, err);
     }
     vxc_check(rv != 0 || r->fsm->stats.sessions == 0);
-    return rv;
+    return rv != 0 ? rv : reclaim_sessions(r, err);
 }
 
 /* ---- the record ---- */

@@ -36,6 +36,8 @@
  *                  'f' epoch(8)                    a failover
  *                  'd'                             the last deadline that was swept
  *                  'x'                             the expiry horizon, if it is behind the stamp
+ *                  'y'                             the horizons of single maps
+ *                  'r' kind(1) subject             a mark
  *   events         namespace(8) index(8) ordinal(8)  membership and registration events
  *                  namespace(8)                    index of the last one that is no longer kept
  */
@@ -45,6 +47,7 @@
 #include "fsm/command.h"
 #include "fsm/fsm.h"
 #include "fsm/prefetch.h"
+#include "fsm/reclaim.h"
 #include "storage/state/table.h"
 
 #include <sys/queue.h>
@@ -60,6 +63,7 @@ struct vxc_sites;           /* src/fsm/site.c */
 struct vxc_users;           /* src/fsm/user.c */
 struct vxc_limits;          /* src/fsm/limit.c */
 struct vxc_expired;         /* src/fsm/expired.c */
+struct vxc_marks;           /* src/fsm/mark.h */
 struct vxc_address_edit;    /* src/fsm/sessions/address.h */
 struct vxc_task;            /* src/fsm/task.h */
 struct vxc_watch;           /* src/fsm/sessions/watch_internal.h */
@@ -115,6 +119,12 @@ struct vxc_fsm {
 
     uint64_t deadline_count; /* rows in deadlines */
 
+    /* likewise, from format 7 on */
+    uint64_t version_min;        /* of the newest mark; see vxc_fsm_version() */
+    uint64_t removed_items;      /* by the commands of this entry; 0 at entry boundaries */
+    uint64_t namespaces_removed; /* so far */
+    uint64_t flagged_id;         /* of the first object with flags; UINT64_MAX before format 7 */
+
     /* of the command being applied */
     uint64_t index;
     uint32_t position;
@@ -134,9 +144,10 @@ struct vxc_fsm {
     uint64_t next_expiry_ms;    /* format 6: no visible map entry expires before this */
     uint64_t uncounted_ms;      /* format 6: nor any that `expired` does not include */
     struct vxc_row_key horizon; /* the first deadline that is due but not expired, or empty */
-    bool is_counted_to_horizon; /* `expired` includes all before that deadline */
-    uint64_t ttls_added, ttls_reaped; /* see struct vxc_expiry_stats */
-    uint64_t ttls_examined, ttls_stalled_us;
+    struct vxc_buffer lanes;    /* format 7: the horizons of single maps (horizon.c) */
+    bool is_counted_to_horizon; /* format 6: `expired` includes all before the horizon */
+    struct vxc_reclaim_stats reclaim;
+    uint64_t removal_items_max; /* VXC_REMOVAL_ITEMS_PER_ENTRY, except in tests */
     struct vxc_prefetch_sampling sampling;
     bool shortens_page;      /* a query runs whose page may end early because of stalls */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
@@ -158,8 +169,10 @@ struct vxc_fsm {
     struct vxc_users *users;
     struct vxc_limits *limits;
     struct vxc_expired *expired;
-    struct vxc_skips *skips;     /* NULL unless a scan has met a backlog of expired entries */
+    struct vxc_marks *marks;
+    struct vxc_skips *skips;     /* NULL unless a scan has met a backlog of absent rows */
     struct vxc_skips *searches;  /* NULL until a multimap is searched for a value */
+    uint64_t current_namespace;  /* the last one that was found not to be removed */
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
 
     /* Counts kept by the modules. The meta row keeps (so that a restart need not count rows):
@@ -227,8 +240,12 @@ int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_sessions_free(struct vxc_fsm *fsm);
 void vxc_sessions_flush(struct vxc_fsm *fsm); /* writes dirty lease and reply rows */
 
-/* NULL when there is none (any more). */
+/* NULL when there is none (any more). It may be marked (sessions/marked_sessions.h). */
 struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id);
+/* NULL also for a marked one. */
+struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id);
+/* Whether any session is in the namespace, or holds a lock there. */
+bool vxc_sessions_use_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
 struct vxc_session_watches *vxc_session_watches(struct vxc_session *session);
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session);
 /* Of its node entry; size 0 = it has none. */
@@ -279,6 +296,7 @@ bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind
                       struct vxc_slice key);
 uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind);
 void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t session, int64_t more);
+/* Without the marked ones. */
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t session);
 
 /* Iterates over the keys of what a session owns, in key order. It returns copies, so the table may
@@ -306,6 +324,10 @@ void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, 
 /* The same task, for a caller that runs and frees it. */
 struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint64_t argument,
                                           vxc_released_cb *done);
+/* The same for its registrations and, if `done` is not NULL, its node entry. If they are too many,
+ * it marks them instead. */
+void vxc_session_withdraw(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
+                          struct vxc_result *result, vxc_released_cb *done);
 /* A task that expires every session. No lock is granted and no watch is notified on the way. */
 void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result);
 
@@ -320,6 +342,9 @@ void vxc_session_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 /* called by vxc_sessions_create() */
 int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_node_registry_free(struct vxc_fsm *fsm);
+bool vxc_node_registry_is_empty(const struct vxc_fsm *fsm, uint64_t namespace_id);
+/* Removes the epoch of a namespace that has no nodes. */
+void vxc_node_registry_drop(struct vxc_fsm *fsm, uint64_t namespace_id);
 
 /* ---- registrations (address.c, registration_upgrade.c) ---- */
 
@@ -375,6 +400,8 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
                          struct vxc_slice key, uint64_t size);
 /* False when the map of this entry was cleared or destroyed since its deadline was added. */
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
+/* Expires the entry of a command now if it is due and only waits for its event. */
+void vxc_map_entry_catch_up(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Bytes of the key and value of a current entry. */
 uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Sends the expiry event of a current entry, and leaves its row. */
@@ -393,6 +420,17 @@ void vxc_watches_flush(struct vxc_fsm *fsm); /* writes the event rows */
 /* True when somebody watches this object: lets the data path skip building the event. O(1). */
 bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                  struct vxc_slice name);
+/* Format 7: the cluster time since which a map has had watches without a gap. False: it has none. */
+bool vxc_map_watched_since(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
+                           uint64_t *since_ms);
+/* Whether a watch of that map, which must have one, receives the events of this key. */
+bool vxc_map_key_watched(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
+                         struct vxc_slice key);
+/* Calls `each` for every watched object of the namespace, in an order that differs between members.
+ * Returns their number. `each` may be NULL. */
+size_t vxc_watches_each_object(const struct vxc_fsm *fsm, uint64_t namespace_id, void *data,
+                               void (*each)(void *data, enum vxc_watch_kind kind,
+                                            struct vxc_slice name));
 /* A change of watched data or of members/registrations: goes into history and to every matching
  * watch. Its place and namespace are filled in here. */
 void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_event *event);
@@ -422,6 +460,13 @@ void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
                             struct vxc_result *result);
 VXC_FSM_MODULE(namespace)
 void vxc_namespaces_free(struct vxc_fsm *fsm);
+/* False if the namespace was removed. */
+bool vxc_namespace_is_current(struct vxc_fsm *fsm, uint64_t id);
+/* Removes the row of a namespace that exists. */
+void vxc_namespace_drop(struct vxc_fsm *fsm, struct vxc_slice name);
+/* NAMESPACE_PRUNE, NAMESPACE_REMOVE */
+void vxc_namespace_cleanup_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *result);
 VXC_FSM_MODULE(map)
 VXC_FSM_MODULE(set)
 VXC_FSM_MODULE(multimap)
@@ -449,6 +494,12 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
 /* Repeats the result of an acquire, and changes nothing. False: it neither holds nor waits. */
 bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result);
+/* These remove a row that is absent, without an event. A lock that is still taken goes with its last
+ * holder or waiter. */
+void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
+void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
+/* Destroys a counter without an event. False if it was absent. */
+bool vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 /* For vxc_fsm_expect(): this counter will be looked up soon. */
 void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
 VXC_FSM_MODULE(lock)          /* also: vxc_lock_disown below */
@@ -491,6 +542,7 @@ struct vxc_page {
     struct vxc_list_writer list;
     uint32_t row_count;
     uint32_t row_count_max;
+    uint32_t absent_count;
     size_t size_max;        /* bytes of items; the first row always fits */
     struct vxc_cursor last; /* of the row last added */
 };
@@ -499,6 +551,8 @@ struct vxc_page {
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* False when a row of `size` bytes of items does not fit any more: end the page then. */
 bool vxc_page_has_room(const struct vxc_page *page, size_t size);
+/* Passes a row that is absent. True if the page should end there, which it does not without a row. */
+bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail);
 /* Whether it has waited so long for the disk that it takes no further row. */
 bool vxc_page_is_stalled(const struct vxc_page *page);
 /* Adds one row of one item (second == NULL) or of a pair. `tail` is what distinguishes its row key
@@ -516,8 +570,9 @@ void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 /* The row key after which a page starts; without a cursor, the prefix. False if it is invalid. */
 bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
                     struct vxc_row_key *from);
-/* Opens a scan of the rows that begin with `prefix`, after the cursor when one is given. NULL when
- * the cursor is not one of ours; *result says so. */
+/* Opens a scan of the rows that begin with `prefix`, after the cursor when one is given, and after
+ * the rows that are known to be absent (objects/skip.h). NULL when the cursor is not one of ours;
+ * *result says so. */
 struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                      const struct vxc_row_key *prefix, struct vxc_slice cursor,
                                      struct vxc_result *result);

@@ -35,10 +35,14 @@ void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result);
 void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result);
+void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
 void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user);
 
 /* A session of this user was opened or loaded (1), or has ended (-1). */
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change);
+
+/* Whether commands of `size` bytes could take the namespace past its limit. */
+bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
 /* The slow paths of the functions below. */
 bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);

@@ -20,6 +20,7 @@
 #include "base/memory.h"
 #include "base/order.h"
 #include "base/planted.h"
+#include "fsm/reclaim.h"
 #include "gateway/gateway_internal.h"
 
 #include <stddef.h>
@@ -289,6 +290,17 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
+static bool awaits_reclaim(const struct vxc_caller *caller, uint16_t kind, uint64_t size)
+{
+    const struct vxc_gateway *g = caller->gateway;
+
+    return vxc_gateway_has_replica(g) &&
+           vxc_fsm_write_awaits_reclaim(g->options.fsm,
+                                        kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
+                                        caller->bytes + size) &&
+           vxc_replica_advances(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
+}
+
 /* False if the write must be put back. */
 static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
 {
@@ -326,6 +338,9 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
         await(caller);
     } else if (vxc_write_must_wait(g, write_class, size)) {
         *held_size = vxc_max_u64(*held_size, size + 1);
+        await(caller);
+    } else if (vxc_write_class_grows(write_class) && awaits_reclaim(caller, m->kind, size)) {
+        vxc_rounds_await_entry(g);
         await(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : look_early(caller->head)) {

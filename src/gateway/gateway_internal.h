@@ -280,12 +280,13 @@ struct vxc_gateway {
     struct {
         TAILQ_HEAD(, vxc_caller) callers; /* whose front is a read that waits for its round */
         uint64_t base;
-        uint64_t asked;     /* the highest that a read waits for */
-        uint64_t confirmed; /* up to here they may be answered … */
-        uint64_t refused;   /* … and what is not is refused up to here */
-        int refusal;        /* why */
-        uint64_t work;      /* of the large reads in this turn */
-        bool yielded;       /* a read waits for the next turn */
+        uint64_t asked;      /* the highest that a read waits for */
+        uint64_t confirmed;  /* up to here they may be answered … */
+        uint64_t refused;    /* … and what is not is refused up to here */
+        int refusal;         /* why */
+        uint64_t work;       /* of the large reads in this turn */
+        bool yielded;        /* a read waits for the next turn */
+        uint64_t held_index; /* a request waits until this entry is applied; 0 = none does */
         /* of the largest write that vxc_write_must_wait() holds, plus 1; 0 = none waits */
         uint64_t held_write_sizes[VXC_WRITE_CLASSES];
     } rounds;
@@ -570,6 +571,8 @@ void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
 bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
                          uint64_t size);
 /* Resumes the reads that yielded, and the writes that need not wait any longer. */
+/* Resumes the waiting connections after the next log entry. */
+void vxc_rounds_await_entry(struct vxc_gateway *g);
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 
 /* ---- replies (reply.c): appended to the caller's connection ---- */

@@ -69,12 +69,20 @@ static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
     return true;
 }
 
-/* Whether it may have to pass any number of rows that it does not return. */
+/* Whether it may have to wait for the events of expired entries. */
+static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
+{
+    return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
+           vxc_replica_advances(g->options.replica) &&
+           vxc_fsm_next_deadline_ms(g->options.fsm) <= vxc_replica_overdue_ms(g->options.replica) &&
+           !VXC_PLANTED(time_read_precedes_expiry);
+}
+
+/* Whether it may have to pass any number of rows that it does not return, or to wait. */
 static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
 {
-    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE ||
-           (op == VXC_OP_MAP_SCAN ? vxc_fsm_scans_may_wait(g->options.fsm)
-                                  : vxc_fsm_query_awaits_count(g->options.fsm, op));
+    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE || vxc_fsm_scan_may_wait(g->options.fsm, op) ||
+           vxc_fsm_query_may_await_count(g->options.fsm, op) || may_be_late(g, op);
 }
 
 /* The legacy protocol returns a multimap without paging. */
@@ -90,8 +98,10 @@ static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
     return vxc_gateway_has_replica(g) && (is_unpaged(kind, op) || is_unbounded(g, op));
 }
 
-/* Does a part of a long read's work in advance. True if the rest fits one turn. */
-static bool prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+enum readiness { READY, NEXT_TURN, NEXT_ENTRY };
+
+/* Does a part of a long read's work in advance. READY if the rest fits one turn. */
+static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(kind);
@@ -99,20 +109,23 @@ static bool prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice p
     VXC_UNINITIALIZED struct vxc_message m;
 
     if (vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
-        return true;
+        return READY;
     }
     const struct cost before = cost_so_far(g);
-    bool is_ready = false; /* the replica counts the expired entries for the other operations */
+    struct vxc_fsm *fsm = g->options.fsm;
+    enum readiness readiness = READY;
 
-    if (is_unpaged(kind, op)) {
-        is_ready = vxc_fsm_prefetch(g->options.fsm, &query, &caller->cold.read);
-    } else if (op == VXC_OP_MAP_SCAN) {
-        is_ready = !vxc_fsm_scan_must_wait(g->options.fsm, &query);
-    } else if (op == VXC_OP_MULTIMAP_CONTAINS_VALUE) {
-        is_ready = !vxc_fsm_search_must_wait(g->options.fsm, &query);
+    if (may_be_late(g, op) &&
+        vxc_fsm_query_is_late(fsm, &query, vxc_replica_overdue_ms(g->options.replica))) {
+        readiness = NEXT_ENTRY;
+    } else if (vxc_fsm_query_awaits_count(fsm, &query) ||
+               (vxc_fsm_scan_may_wait(fsm, op) && vxc_fsm_scan_must_wait(fsm, &query)) ||
+               (op == VXC_OP_MULTIMAP_CONTAINS_VALUE && vxc_fsm_search_must_wait(fsm, &query)) ||
+               (is_unpaged(kind, op) && !vxc_fsm_prefetch(fsm, &query, &caller->cold.read))) {
+        readiness = NEXT_TURN;
     }
     charge(caller, before);
-    return is_ready;
+    return readiness;
 }
 
 /* A read behind a proposed write cannot yield if another write follows. So either it is made short,
@@ -157,12 +170,16 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
         vxc_cold_yield(caller);
         return false;
     }
-    if (g->rounds.work < g->options.read_work &&
-        (!may_be_long(g, kind) || prepare(caller, kind, payload))) {
-        return true;
+    enum readiness readiness = NEXT_TURN;
+
+    if (g->rounds.work < g->options.read_work) {
+        readiness = may_be_long(g, kind) ? prepare(caller, kind, payload) : READY;
     }
-    g->rounds.yielded = true;
-    return false;
+    if (readiness == NEXT_ENTRY) {
+        vxc_rounds_await_entry(g);
+    }
+    g->rounds.yielded |= readiness == NEXT_TURN;
+    return readiness == READY;
 }
 
 static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
@@ -369,9 +386,22 @@ static void run_waiting(struct vxc_gateway *g)
     }
 }
 
+void vxc_rounds_await_entry(struct vxc_gateway *g)
+{
+    if (g->rounds.held_index == 0) {
+        g->rounds.held_index = vxc_gateway_applied_index(g) + 1;
+    }
+}
+
 void vxc_rounds_end_turn(struct vxc_gateway *g)
 {
     g->rounds.work = 0;
+    if (g->rounds.held_index != 0 &&
+        (!vxc_gateway_has_replica(g) || !vxc_replica_advances(g->options.replica) ||
+         vxc_gateway_applied_index(g) >= g->rounds.held_index)) {
+        g->rounds.held_index = 0;
+        g->rounds.yielded = true;
+    }
     for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
         uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
 

@@ -3,6 +3,7 @@
 #include "access/access.h"
 #include "base/check.h"
 #include "fsm/expiry.h"
+#include "fsm/reclaim.h"
 #include "fsm/site.h"
 #include "queues.h"
 #include "sites/sites.h"
@@ -413,8 +414,8 @@ static void check_expiries(struct history *h)
     struct vxc_fsm_stats stats;
     uint64_t backlog;
 
-    (void)vxc_fsm_count_expired(h->fsm); /* completes, because it has no work limit */
-    backlog = vxc_fsm_expiry_stats(h->fsm).backlog_rows;
+    (void)vxc_fsm_count_reclaimable(h->fsm); /* completes, because it has no work limit */
+    backlog = vxc_fsm_expired_rows(h->fsm);
     vxc_fsm_stats(h->fsm, &stats);
     h->world->counts.deferred_expiries += h->last->history == h && backlog > 0;
     if (h->world->access == NULL &&

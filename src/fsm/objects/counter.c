@@ -16,12 +16,15 @@
 #include "fsm/objects/element.h"
 
 #include "base/check.h"
+#include "fsm/objects/marked_names.h"
+#include "fsm/objects/skip.h"
 
 enum { NAME_OFFSET = 8, VALUE_SIZE = 8 };
 
 struct place {
     struct vxc_row_key key;
     bool found;
+    bool is_marked; /* not found, but its row still exists */
     uint64_t value; /* 0 when not found */
 };
 
@@ -48,7 +51,7 @@ static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struc
     struct vxc_element element;
     struct vxc_slice body;
 
-    place->found = false;
+    place->found = place->is_marked = false;
     place->value = 0;
     row_key(command, &place->key);
     if (vxc_table_get(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&place->key), &body) != 0) {
@@ -63,8 +66,10 @@ static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struc
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_NAME_COLLISION);
         return false;
     }
-    place->found = true;
-    place->value = vxc_load_u64(element.value.data);
+    place->is_marked =
+        vxc_counter_is_marked(fsm, command->namespace_id, command->name, element.version);
+    place->found = !place->is_marked;
+    place->value = place->found ? vxc_load_u64(element.value.data) : 0;
     return true;
 }
 
@@ -74,9 +79,9 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
 {
     uint8_t raw[VALUE_SIZE];
     struct vxc_element element = {
-        .version = fsm->index, .key = command->name, .value = {raw, sizeof raw}};
+        .version = vxc_fsm_version(fsm), .key = command->name, .value = {raw, sizeof raw}};
 
-    if (!place->found) {
+    if (!place->found && !place->is_marked) {
         const int64_t usage = vxc_usage_cost(vxc_counter_cost(command->name));
 
         if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
@@ -92,6 +97,7 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
     }
     vxc_store_u64(raw, value);
     vxc_element_put(fsm, VXC_DB_COUNTERS, &place->key, &element);
+    vxc_skips_note_put(fsm, &place->key);
     return true;
 }
 
@@ -134,16 +140,51 @@ static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command, st
     }
 }
 
+static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice name)
+{
+    vxc_quota_move(fsm, -(int64_t)vxc_counter_cost(name));
+    vxc_usage_move(fsm, vxc_load_be64(key.data), -vxc_usage_cost(vxc_counter_cost(name)));
+    vxc_table_del(fsm->table, VXC_DB_COUNTERS, key);
+    fsm->stats.counters--;
+}
+
+void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
+{
+    struct vxc_element element;
+
+    if (vxc_element_decode(key, NAME_OFFSET, body, &element) == 0) {
+        remove_row(fsm, key, element.key);
+    }
+}
+
+bool vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
+{
+    const struct vxc_command command = {.namespace_id = namespace_id, .name = name};
+    struct vxc_result unused;
+    struct place place;
+
+    if (locate(fsm, &command, &place, &unused) && place.found) {
+        remove_row(fsm, vxc_row_key_slice(&place.key), name);
+    }
+    return place.found;
+}
+
+bool vxc_counter_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
+                               struct vxc_slice body)
+{
+    struct vxc_element element;
+
+    return vxc_element_decode(key, NAME_OFFSET, body, &element) == 0 &&
+           vxc_counter_is_marked(fsm, vxc_load_be64(key.data), element.key, element.version);
+}
+
 static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct place *place, struct vxc_result *result)
 {
     if (!place->found) {
         return;
     }
-    vxc_table_del(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&place->key));
-    vxc_quota_move(fsm, -(int64_t)vxc_counter_cost(command->name));
-    vxc_usage_move(fsm, command->namespace_id, -vxc_usage_cost(vxc_counter_cost(command->name)));
-    fsm->stats.counters--;
+    remove_row(fsm, vxc_row_key_slice(&place->key), command->name);
     result->found = true;
     result->number = (int64_t)place->value;
     notify(fsm, VXC_EVENT_DESTROY, command, 0);

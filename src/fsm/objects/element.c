@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "fsm/horizon.h"
-#include "fsm/objects/skip.h"
 
 enum { HEAD_SIZE_FIXED = 1 + 8 + 8 + 4 };
 
@@ -62,7 +61,7 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
                   element->value);
 }
 
-bool vxc_element_is_expired(const struct vxc_fsm *fsm, struct vxc_slice row_key,
+bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element)
 {
     return element->expires_at_ms != 0 &&
@@ -150,7 +149,6 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     struct vxc_page page;
     struct vxc_row_key prefix;
     struct vxc_slice key, body;
-    uint32_t skipped = 0;
     bool more = false;
 
     if (vxc_object_find(fsm, kind, query->namespace_id, query->name, &object) != 0) {
@@ -162,7 +160,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     vxc_object_row_key(object, &prefix);
-    scan = vxc_skip_scan(fsm, db, &prefix, query->key, result);
+    scan = vxc_page_scan(fsm, db, &prefix, query->key, result);
     if (scan == NULL) {
         return;
     }
@@ -173,9 +171,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
             break;
         }
         if (vxc_element_is_expired(fsm, key, &element)) {
-            vxc_page_mark(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
-            more = (++skipped >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(&page)) &&
-                   page.row_count > 0;
+            more = vxc_page_pass(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
             continue;
         }
         more = !vxc_page_has_room(&page, item_size(&element, what));

@@ -34,7 +34,7 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
                      const struct vxc_element *element);
 
 /* Whether it is invisible, although its row still exists. */
-bool vxc_element_is_expired(const struct vxc_fsm *fsm, struct vxc_slice row_key,
+bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element);
 
 /* Where an element is, or would be. */

@@ -2,14 +2,28 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/planted.h"
 #include "fsm/memory.h"
+#include "fsm/objects/marked_names.h"
+#include "fsm/objects/object.h"
 #include "fsm/task.h"
+
+#include <stdlib.h>
 
 static_assert(VXC_EPHEMERAL_PATTERN_SIZE_MAX <= VXC_ROW_KEY_PLAIN_MAX,
               "a prefix is a prefix of the row key, also where the rest of the name is hashed");
 
 /* Names per step. A step is not interrupted, and each one opens a scan. */
 enum { STEP_NAMES_MAX = 64, STEP_BYTES_MAX = 64 * 1024 };
+
+/* Names that a join removes itself, so that an ordinary one leaves no mark. Part of format 7. */
+enum { JOIN_ITEMS_MAX = 256 };
+
+struct watched {
+    enum vxc_watch_kind kind;
+    struct vxc_slice name; /* borrowed from the watch, which outlives the task */
+};
 
 static const struct {
     uint16_t list_op, destroy_op;
@@ -31,6 +45,11 @@ struct sweep {
     struct vxc_buffer cursor;   /* of the next page; empty before the first */
     struct vxc_buffer page;
     struct vxc_result result;
+
+    /* from format 7 on */
+    struct vxc_buffer watched; /* struct watched, sorted */
+    size_t announced;          /* of those */
+    uint64_t items;            /* that were examined for removal */
 };
 
 int vxc_ephemeral_check(struct vxc_slice patterns, const char **text)
@@ -59,6 +78,8 @@ int vxc_ephemeral_check(struct vxc_slice patterns, const char **text)
     }
     return rest.size == 0 ? 0 : VXC_EINVAL;
 }
+
+/* ---- formats 5 and 6: one object after the other ---- */
 
 static void destroy(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
 {
@@ -124,6 +145,111 @@ static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
     return false;
 }
 
+/* ---- from format 7 on: the events first, then a mark for each prefix ---- */
+
+static bool is_prefix(struct vxc_slice pattern)
+{
+    return pattern.data[pattern.size - 1] == '*';
+}
+
+static bool matches(struct vxc_slice patterns, struct vxc_slice name)
+{
+    struct vxc_slice pattern;
+
+    while (vxc_list_next(&patterns, &pattern) == 0) {
+        if (is_prefix(pattern)
+                ? vxc_slice_has_prefix(name, vxc_slice(pattern.data, pattern.size - 1))
+                : vxc_slice_equal(name, pattern)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_watched(void *data, enum vxc_watch_kind kind, struct vxc_slice name)
+{
+    struct sweep *sweep = data;
+
+    if (kind <= VXC_WATCH_COUNTER) {
+        vxc_must(vxc_buffer_append(&sweep->watched, &(struct watched){kind, name},
+                                   sizeof(struct watched)));
+    }
+}
+
+static int compare_watched(const void *a, const void *b)
+{
+    const struct watched *x = a, *y = b;
+
+    return x->kind != y->kind ? (int)x->kind - (int)y->kind : vxc_slice_compare(x->name, y->name);
+}
+
+static bool exists(struct vxc_fsm *fsm, const struct vxc_command *named, enum vxc_watch_kind kind)
+{
+    struct vxc_result counter = {0};
+    struct vxc_object *object;
+
+    if (kind == VXC_WATCH_COUNTER) {
+        vxc_counter_query(fsm, named, &counter);
+        return counter.found;
+    }
+    return vxc_object_find(fsm, kind, named->namespace_id, named->name, &object) == 0 &&
+           object != NULL;
+}
+
+static void announce(struct vxc_fsm *fsm, const struct sweep *sweep, const struct watched *watched)
+{
+    const struct vxc_command named = {
+        .op = VXC_OP_COUNTER_GET, .namespace_id = sweep->namespace_id, .name = watched->name};
+
+    if (matches(sweep->rest, named.name) && exists(fsm, &named, watched->kind)) {
+        vxc_object_notify(fsm, VXC_EVENT_DESTROY, watched->kind, &named, vxc_slice(NULL, 0),
+                          vxc_slice(NULL, 0));
+    }
+}
+
+static void remove_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
+{
+    for (enum vxc_watch_kind kind = VXC_WATCH_MAP; kind <= VXC_WATCH_MULTIMAP; kind++) {
+        struct vxc_object *object;
+
+        if (vxc_object_find(fsm, kind, namespace_id, name, &object) == 0 && object != NULL) {
+            vxc_object_destroy(fsm, object);
+        }
+    }
+    (void)vxc_counter_remove(fsm, namespace_id, name);
+}
+
+static bool mark_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct sweep *sweep = (struct sweep *)task;
+    const uint64_t names = fsm->stats.objects + fsm->stats.counters;
+    struct vxc_slice pattern;
+
+    if (sweep->announced < sweep->watched.size / sizeof(struct watched)) {
+        announce(fsm, sweep, (struct watched *)(void *)sweep->watched.data + sweep->announced++);
+        return false;
+    }
+    if (vxc_list_next(&sweep->rest, &pattern) != 0) {
+        *result = sweep->result;
+        return true;
+    }
+    if (is_prefix(pattern)) {
+        const uint64_t items_max = vxc_min_u64(JOIN_ITEMS_MAX, fsm->removal_items_max);
+        struct vxc_mark *mark =
+            vxc_names_mark(fsm, sweep->namespace_id, vxc_slice(pattern.data, pattern.size - 1));
+        bool is_done = false;
+
+        while (!is_done && (sweep->items < items_max || VXC_PLANTED(removal_is_unbounded))) {
+            is_done = vxc_mark_step(fsm, mark, &sweep->items);
+        }
+        sweep->result.token += !is_done;
+    } else {
+        remove_name(fsm, sweep->namespace_id, pattern);
+    }
+    sweep->result.token += names - (fsm->stats.objects + fsm->stats.counters);
+    return false;
+}
+
 static void sweep_free(struct vxc_task *task)
 {
     struct sweep *sweep = (struct sweep *)task;
@@ -131,6 +257,7 @@ static void sweep_free(struct vxc_task *task)
     vxc_buffer_free(&sweep->patterns);
     vxc_buffer_free(&sweep->cursor);
     vxc_buffer_free(&sweep->page);
+    vxc_buffer_free(&sweep->watched);
     vxc_free(sweep);
 }
 
@@ -148,5 +275,13 @@ void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
     vxc_must(vxc_buffer_append(&sweep->patterns, items.data, items.size));
     sweep->rest = vxc_buffer_slice(&sweep->patterns);
     sweep->result = *result;
+    if (fsm->format >= VXC_FORMAT_MARKS) {
+        sweep->task.step = mark_step;
+        (void)vxc_watches_each_object(fsm, namespace_id, sweep, note_watched);
+    }
+    if (sweep->watched.size != 0) {
+        qsort(sweep->watched.data, sweep->watched.size / sizeof(struct watched),
+              sizeof(struct watched), compare_watched);
+    }
     vxc_task_run(fsm, &sweep->task, result);
 }

@@ -9,7 +9,7 @@ bool vxc_lock_fence_holds(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc
     struct vxc_lock lock;
 
     return vxc_lock_load(fsm, namespace_id, fence.lock, &lock) &&
-           !vxc_lock_is_unusable(&lock, &collision) && lock.holder != 0 &&
+           !vxc_lock_is_unusable(&lock, &collision) && vxc_session_live(fsm, lock.holder) &&
            lock.token == fence.token;
 }
 

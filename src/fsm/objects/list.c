@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "fsm/memory.h"
-#include "fsm/state.h"
+#include "fsm/objects/skip.h"
 
 enum { CURSOR_FORMAT = 1 };
 
@@ -45,7 +45,7 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
     uint32_t rows = (uint32_t)(limits >> 32);
     uint32_t size = (uint32_t)limits;
 
-    page->row_count = 0;
+    page->row_count = page->absent_count = 0;
     page->row_count_max =
         rows == 0 || rows > VXC_SCAN_PAGE_ROWS_MAX ? VXC_SCAN_PAGE_ROWS_MAX : rows;
     page->size_max = size == 0 ? VXC_SCAN_PAGE_BYTES_DEFAULT : size;
@@ -96,6 +96,13 @@ void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail)
     page->last.size = 1 + tail.size;
 }
 
+bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail)
+{
+    vxc_page_mark(page, tail);
+    return (++page->absent_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page)) &&
+           page->row_count > 0;
+}
+
 void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result)
 {
     struct vxc_fsm *fsm = page->list.fsm;
@@ -135,14 +142,13 @@ struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                      const struct vxc_row_key *prefix, struct vxc_slice cursor,
                                      struct vxc_result *result)
 {
-    struct vxc_row_key from;
+    struct vxc_skip_start start = {.after = cursor.data != NULL};
 
-    if (!vxc_page_start(prefix, cursor, &from)) {
+    if (!vxc_page_start(prefix, cursor, &start.key)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return NULL;
     }
-    return vxc_table_scan_open(fsm->table, db, vxc_row_key_slice(prefix), vxc_row_key_slice(&from),
-                               cursor.data != NULL);
+    return vxc_skip_scan(fsm, db, vxc_row_key_slice(prefix), &start);
 }
 
 static bool add_row(struct vxc_page *page, struct vxc_slice tail, const struct vxc_page_row *row)
@@ -175,13 +181,19 @@ void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
         (void)add_row(&page, vxc_slice(NULL, 0), head); /* the first row always fits */
     }
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
+        const struct vxc_slice tail = vxc_slice(key.data + prefix_size, key.size - prefix_size);
         struct vxc_page_row row = {0};
+
+        if (vxc_row_is_absent(fsm, source->db, key, body)) {
+            more = vxc_page_pass(&page, tail);
+            continue;
+        }
         vxc_buffer_clear(&work);
         if (!source->read(fsm, key, body, &work, &row)) {
             vxc_fsm_damaged(fsm, source->db, source->damaged);
             break;
         }
-        more = !add_row(&page, vxc_slice(key.data + prefix_size, key.size - prefix_size), &row);
+        more = !add_row(&page, tail, &row);
     }
     vxc_table_scan_close(scan);
     vxc_page_end(&page, more, result);

@@ -34,6 +34,7 @@
 #include "base/planted.h"
 #include "fsm/objects/lock_row.h"
 #include "fsm/objects/object.h"
+#include "fsm/sessions/marked_sessions.h"
 
 enum { CREATED_COST = 96 }; /* bytes of a lock's row beside its name */
 
@@ -155,6 +156,9 @@ static void notify_waiter(struct vxc_fsm *fsm, const struct vxc_lock *lock,
         .name = lock->name,
     };
 
+    if (vxc_session_is_marked(fsm, waiter->ref.session)) {
+        return;
+    }
     if (waiter->sequence != 0) {
         vxc_session_amend(fsm, waiter->ref.session, waiter->sequence, outcome);
     }
@@ -172,13 +176,19 @@ static void hold(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t session, u
 }
 
 /* Gives a free lock to the first live waiter. Those of a session that is ending leave the queue
- * here; its end finds them gone. */
+ * here; its end finds them gone. After one step's worth of marked ones, the lock stays free until
+ * the next change of its queue, which their removal causes at the latest. */
 static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
+    unsigned marked = 0;
+
     while (lock->holder == 0 && lock->waiter_count > 0) {
         struct vxc_result outcome = {.found = true, .index = fsm->index};
         struct vxc_waiter waiter;
 
+        if (vxc_session_is_marked(fsm, lock->first.session) && marked++ == VXC_MARK_STEP_ITEMS) {
+            return;
+        }
         if (!vxc_waiter_load_linked(
                 fsm, lock, VXC_PLANTED(lock_out_of_order) ? lock->last : lock->first, &waiter)) {
             return;
@@ -194,10 +204,16 @@ static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
     }
 }
 
-/* Writes a lock, or takes it away when only an acquire had made it and nobody needs it any more. */
-static void lock_settle(struct vxc_fsm *fsm, const struct vxc_lock *lock)
+static bool lock_is_taken(const struct vxc_lock *lock)
 {
-    if (lock->holder != 0 || lock->waiter_count != 0 || lock->created) {
+    return lock->holder != 0 || lock->waiter_count != 0;
+}
+
+/* Grants a free lock and writes it. Removes it if only an acquire had made it and it stays free. */
+static void lock_settle(struct vxc_fsm *fsm, struct vxc_lock *lock)
+{
+    grant_next(fsm, lock);
+    if (lock_is_taken(lock) || lock->created) {
         vxc_lock_put(fsm, lock);
         return;
     }
@@ -216,8 +232,24 @@ static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
     lock->token = 0;
     lock->ticket = 0;
     lock->since_ms = 0;
-    grant_next(fsm, lock);
     lock_settle(fsm, lock);
+}
+
+/* Loads the lock of a command, which a marked session then no longer holds. Its id is 0 if it does
+ * not exist. */
+static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_lock *lock)
+{
+    if (!vxc_lock_load(fsm, command->namespace_id, command->name, lock) || lock->id == UINT64_MAX ||
+        !vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
+        return;
+    }
+    if (lock->holder != 0) {
+        release(fsm, lock);
+    } else {
+        lock_settle(fsm, lock);
+    }
+    (void)vxc_lock_load(fsm, command->namespace_id, command->name, lock);
 }
 
 static void give_birth(struct vxc_fsm *fsm, struct vxc_lock *lock)
@@ -374,7 +406,7 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
     if (rv == 0 && lock->id != 0 && reattach(fsm, command, lock, result)) {
         return;
     }
-    if (rv == 0 && lock->holder != 0 && command->a == 0 && !is_legacy(command)) {
+    if (rv == 0 && lock_is_taken(lock) && command->a == 0 && !is_legacy(command)) {
         return; /* taken, and not to be waited for */
     }
     if (rv == 0) {
@@ -384,16 +416,15 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         vxc_result_fail(result, rv, text);
         return;
     }
-    if ((lock->id == 0 || lock->holder != 0) &&
+    if ((lock->id == 0 || lock_is_taken(lock)) &&
         !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
         return;
     }
     give_birth(fsm, lock);
-    if (lock->holder != 0) {
+    if (lock_is_taken(lock)) {
         enqueue(fsm, command, lock, result);
         return;
     }
-    vxc_check(lock->waiter_count == 0);
     hold(fsm, lock, command->session, ticket_of(command));
     vxc_lock_put(fsm, lock);
     result->found = true;
@@ -467,9 +498,23 @@ static void apply_release(struct vxc_fsm *fsm, const struct vxc_command *command
     }
 }
 
-static bool lock_is_taken(const struct vxc_lock *lock)
+static void destroy(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
-    return lock->holder != 0 || lock->waiter_count != 0;
+    lock->created = false;
+    vxc_quota_move(fsm, -(int64_t)created_cost(lock));
+    lock_settle(fsm, lock);
+}
+
+void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
+{
+    struct vxc_lock lock;
+
+    (void)body;
+    vxc_row_key_begin(&lock.key);
+    vxc_row_key_set(&lock.key, key);
+    if (vxc_lock_load_row(fsm, &lock) && lock.created) {
+        destroy(fsm, &lock);
+    }
 }
 
 static void apply_destroy(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_result *result)
@@ -481,9 +526,7 @@ static void apply_destroy(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc
         vxc_result_fail(result, VXC_EBUSY, TEXT_TAKEN);
         return;
     }
-    lock->created = false;
-    vxc_quota_move(fsm, -(int64_t)created_cost(lock));
-    lock_settle(fsm, lock);
+    destroy(fsm, lock);
     notify_watchers(fsm, lock, VXC_EVENT_DESTROY);
     result->found = true;
 }
@@ -493,8 +536,7 @@ void vxc_lock_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_lock lock;
 
-    (void)vxc_lock_load(fsm, command->namespace_id, command->name,
-                        &lock); /* id 0 says that it is new */
+    load_for_change(fsm, command, &lock);
     if (vxc_lock_is_unusable(&lock, result)) {
         return;
     }
@@ -529,6 +571,7 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (vxc_lock_is_unusable(&lock, before)) {
         return;
     }
+    vxc_lock_hide_marked(fsm, &lock);
     if (command->op == VXC_OP_LOCK_CREATE) {
         before->number = lock.created ? 0 : (int64_t)created_cost(&lock);
     } else if (lock_is_taken(&lock)) {

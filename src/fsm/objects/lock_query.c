@@ -104,6 +104,7 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
     if (vxc_lock_decode(body, &lock) != 0) {
         return false;
     }
+    vxc_lock_hide_marked(fsm, &lock);
     lock_record(fsm, &lock, work);
     *row = (struct vxc_page_row){lock.name, vxc_buffer_slice(work), true};
     return true;
@@ -134,6 +135,7 @@ void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
     if (vxc_lock_is_unusable(&lock, result)) {
         return;
     }
+    vxc_lock_hide_marked(fsm, &lock);
     if (query->op == VXC_OP_LOCK_INFO) {
         query_info(fsm, query, &lock, result);
     } else if (query->op == VXC_OP_LOCK_HELD) {

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "fsm/describe.h"
+#include "fsm/objects/skip.h"
+#include "fsm/sessions/marked_sessions.h"
 
 enum {
     LOCK_CREATED = 1,
@@ -84,6 +86,7 @@ void vxc_lock_put(struct vxc_fsm *fsm, const struct vxc_lock *lock)
     vxc_check(at == head + sizeof head);
     vxc_table_put(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&lock->key),
                   vxc_slice(head, sizeof head), lock->name);
+    vxc_skips_note_put(fsm, &lock->key);
 }
 
 int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_waiter *waiter)
@@ -181,6 +184,25 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
     }
     lock->name = name;
     return true;
+}
+
+void vxc_lock_hide_marked(const struct vxc_fsm *fsm, struct vxc_lock *lock)
+{
+    if (vxc_session_is_marked(fsm, lock->holder)) {
+        lock->holder = lock->token = lock->ticket = lock->since_ms = 0;
+        lock->id = lock->created || lock->waiter_count != 0 ? lock->id : 0;
+    }
+}
+
+bool vxc_lock_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice body)
+{
+    struct vxc_lock lock;
+
+    if (!vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || vxc_lock_decode(body, &lock) != 0) {
+        return false;
+    }
+    vxc_lock_hide_marked(fsm, &lock);
+    return lock.id == 0;
 }
 
 bool vxc_lock_is_unusable(const struct vxc_lock *lock, struct vxc_result *result)

@@ -76,6 +76,8 @@ bool vxc_lock_load_row(struct vxc_fsm *fsm, struct vxc_lock *lock);
 /* Loads the lock of a name; without one *lock is made ready for it, with id 0. */
 bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                    struct vxc_lock *lock);
+/* For reading only: makes a lock that a marked session holds free, or absent (id 0). */
+void vxc_lock_hide_marked(const struct vxc_fsm *fsm, struct vxc_lock *lock);
 /* True, with *result set, after a load that met another long name with the same hash (nobody meets
  * that by chance) or an unreadable row. */
 bool vxc_lock_is_unusable(const struct vxc_lock *lock, struct vxc_result *result);

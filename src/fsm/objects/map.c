@@ -17,6 +17,8 @@
 #include "fsm/objects/element.h"
 
 #include "base/check.h"
+#include "base/planted.h"
+#include "fsm/horizon.h"
 #include "fsm/objects/skip.h"
 
 static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)
@@ -87,7 +89,7 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     keep_old(fsm, command, place, result);
     notify(fsm, VXC_EVENT_PUT, command, place);
     if (place->object == NULL) {
-        place->object = vxc_object_create(fsm, VXC_WATCH_MAP, command->namespace_id, command->name);
+        place->object = vxc_object_create(fsm, VXC_WATCH_MAP, command);
         vxc_object_row_key(place->object, &place->key);
         vxc_row_key_user(&place->key, command->key);
     }
@@ -98,14 +100,13 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (element.expires_at_ms != 0) {
         vxc_deadline_add(fsm, element.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
                          vxc_row_key_slice(&place->key), size);
+        place->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
     }
     vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
-    if (fsm->skips != NULL) {
-        vxc_skips_note_put(fsm, &place->key);
-    }
+    vxc_skips_note_put(fsm, &place->key);
     vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
     if (due_ms != 0 && old_due_ms == 0) {
-        fsm->ttls_added++;
+        fsm->reclaim.added++;
         vxc_usage_note_ttl(fsm, command->namespace_id);
     }
 }
@@ -116,7 +117,9 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     uint64_t size = entry_size(command->key, place->old.value);
 
-    if (why != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY) { /* else already announced */
+    /* The horizon announces the entries that it passes. */
+    if (why != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
+        !vxc_horizon_covers(fsm, place->old.expires_at_ms, vxc_row_key_slice(&place->key))) {
         notify(fsm, why, command, place);
     }
     if (place->old.expires_at_ms != 0) {
@@ -136,6 +139,25 @@ static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     fsm->stats.expired_rows_total++;
 }
 
+/* A write does not wait for a late event, as a read may, but sends it first. */
+static bool is_late(const struct vxc_fsm *fsm, const struct vxc_place *place)
+{
+    return place->found && place->old.expires_at_ms != 0 &&
+           place->old.expires_at_ms <= fsm->stamp_ms && fsm->format >= VXC_FORMAT_MARKS &&
+           !VXC_PLANTED(write_meets_late_entry);
+}
+
+void vxc_map_entry_catch_up(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    VXC_UNINITIALIZED struct vxc_place place;
+    struct vxc_result unused;
+
+    if (vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, &unused) && is_late(fsm, &place)) {
+        expire_entry(fsm, command, &place);
+        vxc_object_settle(fsm, place.object);
+    }
+}
+
 static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
@@ -150,7 +172,7 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, result)) {
         return;
     }
-    if (place.expired) {
+    if (place.expired || is_late(fsm, &place)) {
         expire_entry(fsm, command, &place);
     }
     switch (command->op) {
@@ -185,6 +207,7 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_unimplemented(result);
         break;
     }
+    vxc_object_settle(fsm, place.object);
 }
 
 void vxc_map_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -219,7 +242,10 @@ static struct vxc_object *map_of(struct vxc_fsm *fsm, struct vxc_slice row_key)
 
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
-    return map_of(fsm, row_key) != NULL;
+    struct vxc_object_header map;
+
+    return vxc_object_peek(fsm, VXC_WATCH_MAP, vxc_load_be64(row_key.data), &map) &&
+           map.generation == vxc_load_be64(row_key.data + VXC_ROW_OBJECT_ID_SIZE);
 }
 
 /* Reads the entry that a deadline refers to. */
@@ -282,6 +308,7 @@ bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
         return false;
     }
     expire_entry(fsm, &command, &place);
+    vxc_object_settle(fsm, place.object);
     return true;
 }
 

@@ -16,9 +16,14 @@
  * keeps the entries of one key together and apart from those of a longer key. The value-part is the
  * value itself (mark 0) when the row key has room for it, else 16 bytes of its SHA-256 (mark 1).
  * So keys come in their order, entries in the order of (size of key, key, value).
+ *
+ * The removal of a key with many values leaves a mark (mark.h). The header then no longer counts
+ * them, but includes their bytes until they are reclaimed.
  */
 #include "base/check.h"
+#include "base/order.h"
 #include "base/planted.h"
+#include "fsm/mark.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/skip.h"
@@ -28,14 +33,14 @@ enum {
     KEY_TAG = 'k',
     VALUE_TAG = 'v',
     KEY_OFFSET = VXC_ROW_ELEMENT_KEY_MIN + 1,
+    PREFIX_SIZE_MAX = KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16, /* of the entries of a key */
     VALUE_PLAIN = 0,
     VALUE_HASHED = 1,
     VALUE_HASH_SIZE = 16,
     REMOVAL_WORK = 12, /* per entry of a key, beyond the table's count */
 };
 
-static_assert(KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16 + 1 + VALUE_HASH_SIZE <=
-                  VXC_ROW_KEY_SIZE_MAX,
+static_assert(PREFIX_SIZE_MAX + 1 + VALUE_HASH_SIZE <= VXC_ROW_KEY_SIZE_MAX,
               "a hashed key and a hashed value fit a row key");
 
 struct entry {
@@ -109,12 +114,13 @@ static void put_entry_row(struct vxc_fsm *fsm, const struct vxc_row_key *row,
                           const struct vxc_command *command)
 {
     vxc_buffer_clear(&fsm->head);
-    if (vxc_buffer_put_u64(&fsm->head, fsm->index) != 0 ||
+    if (vxc_buffer_put_u64(&fsm->head, vxc_fsm_version(fsm)) != 0 ||
         vxc_buffer_put_bytes(&fsm->head, command->key) != 0) {
         vxc_fatal("out of memory for a row header");
     }
     vxc_table_put(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row),
                   vxc_buffer_slice(&fsm->head), command->value);
+    vxc_skips_note_put(fsm, row);
 }
 
 /* Writes the key's row with its new number of entries, or drops it at zero. */
@@ -130,6 +136,61 @@ static void put_key_row(struct vxc_fsm *fsm, const struct vxc_row_key *row, stru
         vxc_store_u64(raw, count);
         vxc_element_put(fsm, VXC_DB_MULTIMAPS, row, &element);
     }
+}
+
+/* ---- marks ---- */
+
+bool vxc_multimap_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
+                                struct vxc_slice body)
+{
+    if (!vxc_marks_exist(fsm, VXC_MARK_VALUES) || key.size < KEY_OFFSET + 2 ||
+        key.data[KEY_OFFSET - 1] != VALUE_TAG || body.size < sizeof(uint64_t)) {
+        return false;
+    }
+    const size_t size =
+        KEY_OFFSET + 2 + (size_t)(key.data[KEY_OFFSET] << 8 | key.data[KEY_OFFSET + 1]);
+    const struct vxc_mark *mark =
+        size <= PREFIX_SIZE_MAX && size < key.size
+            ? vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_slice(key.data, size))
+            : NULL;
+
+    return mark != NULL && vxc_load_u64(body.data) < mark->version;
+}
+
+/* Removes the entry with this row key if it is marked. */
+static void reclaim_entry(struct vxc_fsm *fsm, struct vxc_object *object,
+                          const struct vxc_row_key *row)
+{
+    const struct vxc_slice key = vxc_row_key_slice(row);
+    struct vxc_slice body;
+    struct entry entry;
+
+    if (vxc_marks_exist(fsm, VXC_MARK_VALUES) &&
+        vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, key, &body) == 0 &&
+        vxc_multimap_row_is_marked(fsm, key, body) && entry_decode(body, &entry) == 0) {
+        vxc_object_changed(fsm, object, 0, -(int64_t)(entry.key.size + entry.value.size));
+        vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, key);
+    }
+}
+
+bool vxc_values_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+{
+    struct vxc_object *object =
+        vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, vxc_load_be64(mark->subject.data));
+    VXC_UNINITIALIZED struct vxc_mark_batch batch;
+
+    if (object == NULL ||
+        object->header.generation != vxc_load_be64(mark->subject.data + VXC_ROW_OBJECT_ID_SIZE)) {
+        return true; /* the store removes the rows of a cleared generation */
+    }
+    const bool is_last = vxc_mark_next_batch(fsm, mark, VXC_DB_MULTIMAPS, mark->subject, &batch);
+
+    for (uint32_t i = 0; i < batch.count; i++) {
+        reclaim_entry(fsm, object, &batch.keys[i]);
+    }
+    mark->rows -= vxc_min_u64(mark->rows, batch.count);
+    *items += batch.count;
+    return is_last;
 }
 
 /* ---- looking up ---- */
@@ -176,7 +237,8 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
     struct entry entry;
 
     *ok = true;
-    if (vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row), &body) != 0) {
+    if (vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row), &body) != 0 ||
+        vxc_multimap_row_is_marked(fsm, vxc_row_key_slice(row), body)) {
         return false;
     }
     if (entry_decode(body, &entry) != 0) {
@@ -269,7 +331,8 @@ static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, 
                             entry_decode(body, &entry) == 0;
          rows++) {
         vxc_row_key_set(&last, key);
-        if (vxc_slice_equal(entry.value, query->value)) {
+        if (vxc_slice_equal(entry.value, query->value) &&
+            !vxc_multimap_row_is_marked(fsm, key, body)) {
             outcome = SEARCH_FOUND;
         } else if (rows > 0 && vxc_fsm_work(fsm) >= work_end) {
             outcome = SEARCH_INCOMPLETE;
@@ -312,11 +375,11 @@ static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     if (place->object == NULL) {
-        place->object =
-            vxc_object_create(fsm, VXC_WATCH_MULTIMAP, command->namespace_id, command->name);
+        place->object = vxc_object_create(fsm, VXC_WATCH_MULTIMAP, command);
         key_row_key(place->object, command->key, &place->row);
         entry_row_key(&place->row, command->value, &row);
     }
+    reclaim_entry(fsm, place->object, &row);
     put_entry_row(fsm, &row, command);
     if (vxc_skips_concern(fsm->searches, &row)) {
         rewind_search(fsm, &row, command->value);
@@ -341,6 +404,7 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&row));
     put_key_row(fsm, &place->row, command->key, place->count - 1);
     vxc_object_changed(fsm, place->object, -1, -(int64_t)(command->key.size + command->value.size));
+    vxc_object_settle(fsm, place->object);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, command, command->key,
                       command->value);
@@ -351,6 +415,7 @@ struct key_removal {
     uint64_t object_id;
     struct vxc_row_key row, last; /* of the key, and of the last entry that was removed */
     uint64_t count, size;
+    bool is_marked;
     struct vxc_buffer key;
 };
 
@@ -387,7 +452,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
 {
     struct key_removal *removal = (struct key_removal *)task;
 
-    if (!remove_entries(fsm, removal)) {
+    if (!removal->is_marked && !remove_entries(fsm, removal)) {
         return false;
     }
     struct vxc_object *object = vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, removal->object_id);
@@ -406,6 +471,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     result->number = (int64_t)removal->count;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, &command,
                       vxc_buffer_slice(&removal->key), vxc_slice(NULL, 0));
+    vxc_object_settle(fsm, object);
     return true;
 }
 
@@ -419,7 +485,17 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
                        const struct key_place *place, struct vxc_result *result)
 {
     struct key_removal *removal = vxc_must_calloc(1, sizeof *removal);
+    struct vxc_row_key prefix;
 
+    entry_prefix(&place->row, &prefix);
+    /* The entries that an earlier mark covers may be any number. */
+    removal->is_marked = vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix)) != NULL ||
+                         !vxc_removal_fits(fsm, place->count);
+    if (removal->is_marked) {
+        removal->count = place->count;
+        vxc_mark_add(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix), command->namespace_id)
+            ->rows += place->count;
+    }
     removal->task = (struct vxc_task){step_removal, free_removal, .changes_data = true};
     removal->object_id = vxc_load_be64(place->row.data);
     removal->row = place->row;

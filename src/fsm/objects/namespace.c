@@ -11,7 +11,8 @@
  *            id u64
  *
  * Rows are found by name. The way back from an id is a resident index, which is built when it is
- * first needed. Namespaces are never removed and their ids rise, so it is only appended to.
+ * first needed. Ids rise, so it is only appended to. It keeps removed namespaces until they are
+ * half of it.
  */
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
@@ -28,6 +29,7 @@ struct index_entry {
 struct vxc_namespace_index {
     struct vxc_buffer entries; /* struct index_entry, by id */
     struct vxc_buffer keys;
+    size_t removed;
 };
 
 static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
@@ -138,11 +140,43 @@ bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *
     }
     key = vxc_slice(fsm->namespaces->keys.data + entry->key_offset, entry->key_size);
     if (vxc_table_get(fsm->table, VXC_DB_NAMESPACES, key, &body) != 0 ||
-        vxc_element_decode(key, NAME_OFFSET, body, &element) != 0) {
+        vxc_element_decode(key, NAME_OFFSET, body, &element) != 0 ||
+        element.value.size != ID_SIZE || vxc_load_u64(element.value.data) != id) {
         return false;
     }
     *name = element.key;
     return true;
+}
+
+bool vxc_namespace_is_current(struct vxc_fsm *fsm, uint64_t id)
+{
+    struct vxc_slice name;
+
+    if (id != fsm->current_namespace && !vxc_fsm_namespace_name(fsm, id, &name)) {
+        return false;
+    }
+    fsm->current_namespace = id;
+    return true;
+}
+
+void vxc_namespace_drop(struct vxc_fsm *fsm, struct vxc_slice name)
+{
+    struct vxc_namespace_index *index = fsm->namespaces;
+    struct vxc_row_key key;
+
+    row_key_of(name, &key);
+    vxc_table_del(fsm->table, VXC_DB_NAMESPACES, vxc_row_key_slice(&key));
+    vxc_quota_move(fsm, -(int64_t)(name.size + ID_SIZE));
+    fsm->namespaces_removed++;
+    fsm->current_namespace = 0;
+    if (index != NULL && 2 * ++index->removed * sizeof(struct index_entry) > index->entries.size) {
+        vxc_namespaces_free(fsm);
+    }
+}
+
+uint64_t vxc_fsm_namespaces_removed(const struct vxc_fsm *fsm)
+{
+    return fsm->namespaces_removed;
 }
 
 /* ---- commands and queries ---- */
@@ -155,6 +189,10 @@ void vxc_namespace_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         .version = fsm->index, .key = command->name, .value = {id, sizeof id}};
     struct vxc_row_key key;
 
+    if (command->op != VXC_OP_NAMESPACE_ENSURE) {
+        vxc_namespace_cleanup_apply(fsm, command, result);
+        return;
+    }
     if (command->name.size == 0) {
         result->found = true;
         return;

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "fsm/expired.h"
+#include "fsm/objects/marked_names.h"
+#include "fsm/objects/skip.h"
 
 enum {
     BUCKET_COUNT = 65536,
@@ -60,6 +62,8 @@ int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *he
 
     (void)vxc_reader_u64(&reader); /* the digest slot belongs to the store */
     read.kind = vxc_reader_u8(&reader);
+    read.flags = read.kind & VXC_OBJECT_FLAGS;
+    read.kind -= read.flags;
     read.namespace_id = vxc_reader_u64(&reader);
     read.count = vxc_reader_u64(&reader);
     read.bytes = vxc_reader_u64(&reader);
@@ -82,7 +86,7 @@ static void write_header(struct vxc_fsm *fsm, const struct vxc_object *object)
     vxc_row_key_u64(&key, object->id);
     vxc_store_u64(body, header->generation);
     vxc_store_u64(body + VXC_ROW_DIGEST_OFFSET, 0);
-    body[16] = header->kind;
+    body[16] = header->kind | header->flags;
     vxc_store_u64(body + 17, header->namespace_id);
     vxc_store_u64(body + 25, header->count);
     vxc_store_u64(body + 33, header->bytes);
@@ -275,7 +279,7 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
 
 /* ---- life ---- */
 
-/* vxc_object_find() of one that is not resident. */
+/* find_row() of one that is not resident. */
 static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                        struct vxc_slice name, struct vxc_object **object)
 {
@@ -304,8 +308,9 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
     return 0;
 }
 
-int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                    struct vxc_slice name, struct vxc_object **object)
+/* vxc_object_find() without regard to marks. */
+static inline int find_row(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                           struct vxc_slice name, struct vxc_object **object)
 {
     struct vxc_object *found = find_resident(fsm->objects, kind, namespace_id, name);
 
@@ -315,6 +320,17 @@ int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t name
     found->used = true;
     *object = found;
     return 0;
+}
+
+int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                    struct vxc_slice name, struct vxc_object **object)
+{
+    const int rv = find_row(fsm, kind, namespace_id, name, object);
+
+    if (*object != NULL && vxc_object_is_marked(fsm, namespace_id, name, (*object)->id)) {
+        *object = NULL;
+    }
+    return rv;
 }
 
 /* The resident header is newer than its row. */
@@ -350,7 +366,7 @@ struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kin
     struct vxc_object *object;
 
     if (!vxc_object_peek(fsm, kind, id, &header) ||
-        vxc_object_find(fsm, kind, header.namespace_id, header.name, &object) != 0) {
+        find_row(fsm, kind, header.namespace_id, header.name, &object) != 0) {
         return NULL;
     }
     return object != NULL && object->id == id ? object : NULL;
@@ -360,31 +376,39 @@ struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
                                             const struct vxc_object_header *header)
 {
     struct vxc_object_header visible = *header;
+    const struct vxc_expired_sum expired = vxc_expired_of_map(fsm, id, header);
 
-    if (header->kind == VXC_WATCH_MAP) {
-        const struct vxc_expired_sum expired = vxc_expired_of_map(fsm, id, header->generation);
-
-        visible.count -= expired.rows;
-        visible.bytes -= expired.bytes;
-    }
+    visible.count -= expired.rows;
+    visible.bytes -= expired.bytes;
     return visible;
 }
 
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                                     uint64_t namespace_id, struct vxc_slice name)
+                                     const struct vxc_command *command)
 {
+    const uint64_t namespace_id = command->namespace_id;
+    const struct vxc_slice name = command->name;
+    const bool is_transient =
+        (command->flags & VXC_COMMAND_TRANSIENT) != 0 && fsm->format >= VXC_FORMAT_TRANSIENT;
     struct vxc_object_header header = {
         .generation = 1,
         .kind = (uint8_t)kind,
+        .flags = is_transient ? VXC_OBJECT_TRANSIENT : 0,
         .namespace_id = namespace_id,
         .created_index = fsm->index,
         .name = name,
     };
-    struct vxc_object *object = make_resident(fsm->objects, vxc_fsm_take_id(fsm), &header);
+    struct vxc_object *object = NULL;
     struct vxc_row_key key;
     uint8_t body[8];
 
+    if (vxc_marks_exist(fsm, VXC_MARK_NAMES) &&
+        find_row(fsm, kind, namespace_id, name, &object) == 0 && object != NULL) {
+        vxc_object_destroy(fsm, object);
+    }
+    object = make_resident(fsm->objects, vxc_fsm_take_id(fsm), &header);
     names_row_key(kind, namespace_id, name, &key);
+    vxc_skips_note_put(fsm, &key);
     vxc_store_u64(body, object->id);
     vxc_table_put(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
                   vxc_slice(NULL, 0));
@@ -414,13 +438,34 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
     mark_dirty(fsm->objects, object);
 }
 
-void vxc_object_clear(struct vxc_fsm *fsm, struct vxc_object *object)
+/* The deadlines of its entries are about to become obsolete. */
+static void discard_deadlines(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
-    if (object->header.count == 0) {
+    if (object->header.count > 0 && vxc_object_may_have_ttls(fsm, object->id, &object->header)) {
+        vxc_expired_discard(fsm, object->id, object->header.generation);
+        vxc_deadlines_mark(fsm, object->header.count);
+    }
+}
+
+static void clear(struct vxc_fsm *fsm, struct vxc_object *object)
+{
+    struct vxc_object_header *header = &object->header;
+
+    if (header->count == 0 && header->bytes == 0) { /* marked values count only as bytes */
         return;
     }
-    vxc_object_changed(fsm, object, -(int64_t)object->header.count, -(int64_t)object->header.bytes);
-    object->header.generation++;
+    discard_deadlines(fsm, object);
+    vxc_object_changed(fsm, object, -(int64_t)header->count, -(int64_t)header->bytes);
+    header->generation++;
+    header->flags &= (uint8_t)~VXC_OBJECT_HAS_TTLS;
+}
+
+void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object)
+{
+    if (object != NULL && object->header.count == 0 &&
+        (object->header.flags & VXC_OBJECT_TRANSIENT) != 0) {
+        vxc_object_destroy(fsm, object);
+    }
 }
 
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object)
@@ -428,6 +473,7 @@ void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object)
     const struct vxc_object_header *header = &object->header;
     struct vxc_row_key key;
 
+    discard_deadlines(fsm, object);
     names_row_key(header->kind, header->namespace_id, header->name, &key);
     vxc_table_del(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key));
     vxc_row_key_begin(&key);
@@ -476,28 +522,29 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object) || object != NULL ||
-        !vxc_object_admit(fsm, command, NULL, 0, result)) {
+    if (!find_for(fsm, kind, command, result, &object) ||
+        (object == NULL && !vxc_object_admit(fsm, command, NULL, 0, result))) {
         return;
     }
-    if (!vxc_quota_has_room(fsm, vxc_object_cost(command->name))) {
+    if (object == NULL && !vxc_quota_has_room(fsm, vxc_object_cost(command->name))) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
-    (void)vxc_object_create(fsm, kind, command->namespace_id, command->name);
-    result->found = true;
+    result->found = object == NULL;
+    object = object != NULL ? object : vxc_object_create(fsm, kind, command);
+    if ((object->header.flags & VXC_OBJECT_TRANSIENT) != 0) { /* its creator expects it to stay */
+        object->header.flags -= VXC_OBJECT_TRANSIENT;
+        mark_dirty(fsm->objects, object);
+    }
 }
 
 /* Precedes a clear or destroy, and returns the number of visible elements. */
-static uint64_t discard_expired(struct vxc_fsm *fsm, const struct vxc_object *object)
+static uint64_t count_visible(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     const struct vxc_object_header *header = &object->header;
     const uint64_t visible = vxc_object_visible(fsm, object->id, header).count;
 
-    if (visible < header->count) {
-        vxc_expired_discard(fsm, object->id, header->generation);
-        fsm->stats.expired_rows_total += header->count - visible;
-    }
+    fsm->stats.expired_rows_total += header->count - visible;
     return visible;
 }
 
@@ -510,8 +557,9 @@ void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     result->found = true;
-    result->number = (int64_t)discard_expired(fsm, object);
-    vxc_object_clear(fsm, object);
+    result->number = (int64_t)count_visible(fsm, object);
+    clear(fsm, object);
+    vxc_object_settle(fsm, object);
     if (result->number != 0) {
         vxc_object_notify(fsm, VXC_EVENT_CLEAR, kind, command, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
@@ -527,7 +575,7 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     result->found = true;
-    result->number = (int64_t)discard_expired(fsm, object);
+    result->number = (int64_t)count_visible(fsm, object);
     vxc_object_destroy(fsm, object);
     vxc_object_notify(fsm, VXC_EVENT_DESTROY, kind, command, vxc_slice(NULL, 0),
                       vxc_slice(NULL, 0));
@@ -584,6 +632,11 @@ void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         struct vxc_object_header header;
         struct vxc_slice sizes_item;
         uint8_t sizes[16];
+
+        if (vxc_row_is_absent(fsm, VXC_DB_NAMES, key, body)) {
+            more = vxc_page_pass(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
+            continue;
+        }
         if (body.size != 8 || !read_header(fsm, kind, vxc_load_u64(body.data), &header)) {
             break;
         }

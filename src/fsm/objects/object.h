@@ -28,9 +28,17 @@
 #define VXC_TEXT_KEY_COLLISION                                                                     \
     "hash collision with another key that has the same first 440 bytes; use a different key"
 
+/* Stored in the byte of the kind, from format 7 on. */
+enum vxc_object_flags {
+    VXC_OBJECT_HAS_TTLS = 0x40,  /* an entry of this generation has had one */
+    VXC_OBJECT_TRANSIENT = 0x80, /* it vanishes with its last element */
+    VXC_OBJECT_FLAGS = VXC_OBJECT_HAS_TTLS | VXC_OBJECT_TRANSIENT,
+};
+
 struct vxc_object_header {
     uint64_t generation;
     uint8_t kind; /* enum vxc_watch_kind: MAP, SET or MULTIMAP */
+    uint8_t flags;
     uint64_t namespace_id;
     uint64_t count; /* elements */
     uint64_t bytes; /* of their keys and values */
@@ -58,14 +66,14 @@ void vxc_objects_flush(struct vxc_fsm *fsm);
 
 enum vxc_database vxc_object_database(enum vxc_watch_kind kind);
 
-/* 0 with *object (NULL when there is none of that name), or VXC_ECONFLICT: another name has the
- * same first 440 bytes and the same 128 bits of hash. */
+/* 0 with *object (NULL when there is none of that name, or it is marked), or VXC_ECONFLICT: another
+ * name has the same first 440 bytes and the same 128 bits of hash. */
 int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                     struct vxc_slice name, struct vxc_object **object);
-/* The same without a look at rows: NULL when it is not in memory. */
+/* The same without a look at rows or marks: NULL when it is not in memory. */
 const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                              uint64_t namespace_id, struct vxc_slice name);
-/* NULL when there is none (any more). */
+/* NULL when there is none (any more). It may be marked. */
 struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                          uint64_t id);
 /* Copies its current header, and invalidates no pointer. False when there is none. */
@@ -74,9 +82,17 @@ bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
 /* The header without the expired entries, which its stored count and bytes include. */
 struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
                                             const struct vxc_object_header *header);
-/* Precondition: find gave none. */
+/* Creates the object that a write names. Precondition: find gave none. */
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                                     uint64_t namespace_id, struct vxc_slice name);
+                                     const struct vxc_command *command);
+
+static inline bool vxc_object_may_have_ttls(const struct vxc_fsm *fsm, uint64_t id,
+                                            const struct vxc_object_header *header)
+{
+    return header->kind == VXC_WATCH_MAP &&
+           ((header->flags & VXC_OBJECT_HAS_TTLS) != 0 || id < fsm->flagged_id);
+}
+
 /* Bytes that creating an object of this name takes of the quota. */
 static inline uint64_t vxc_object_cost(struct vxc_slice name)
 {
@@ -109,8 +125,9 @@ static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_comman
  * header. */
 void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
                         int64_t bytes);
-/* Removes all elements, in one step. */
-void vxc_object_clear(struct vxc_fsm *fsm, struct vxc_object *object);
+/* Ends a removal of elements: destroys a transient object that is empty, without an event. The
+ * pointer may be gone. Accepts NULL. */
+void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object);
 /* Removes the object with all elements; the pointer is gone. */
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object);
 

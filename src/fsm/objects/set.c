@@ -24,7 +24,7 @@ static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     if (place->object == NULL) {
-        place->object = vxc_object_create(fsm, VXC_WATCH_SET, command->namespace_id, command->name);
+        place->object = vxc_object_create(fsm, VXC_WATCH_SET, command);
         vxc_object_row_key(place->object, &place->key);
         vxc_row_key_user(&place->key, command->key);
     }
@@ -49,6 +49,7 @@ static void apply_member(struct vxc_fsm *fsm, const struct vxc_command *command,
     } else if (place.found) { /* SET_REMOVE */
         vxc_table_del(fsm->table, VXC_DB_SETS, vxc_row_key_slice(&place.key));
         vxc_object_changed(fsm, place.object, -1, -(int64_t)command->key.size);
+        vxc_object_settle(fsm, place.object);
         result->found = true;
         vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_SET, command, command->key,
                           vxc_slice(NULL, 0));

@@ -5,9 +5,13 @@
 #include "fsm/expiry.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/marked_names.h"
+#include "fsm/sessions/address.h"
 
 /* A scan that waits asks in every turn. After this many calls for others, its client has left. */
 enum { ABANDONED_CALLS = 16384 };
+
+enum { NAME_OFFSET = 1 + 8 }; /* in a key of `names` */
 
 struct vxc_skips {
     uint64_t calls;
@@ -60,25 +64,53 @@ void vxc_skips_reserve(const struct vxc_skips *skips, struct vxc_skip *skip, boo
     skip->reserved_until = reserved ? skips->calls + ABANDONED_CALLS : 0;
 }
 
-/* ---- expired entries ---- */
+/* ---- absent rows ---- */
 
-struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                                     struct vxc_result *result)
+bool vxc_row_is_absent(struct vxc_fsm *fsm, enum vxc_database db, struct vxc_slice key,
+                       struct vxc_slice body)
 {
-    struct vxc_skip_start start = {.after = cursor.data != NULL};
-    const struct vxc_skip *skip = fsm->skips != NULL && vxc_page_start(prefix, cursor, &start.key)
-                                      ? vxc_skips_find(fsm->skips, &start)
-                                      : NULL;
+    struct vxc_element element;
 
-    return skip == NULL ? vxc_page_scan(fsm, db, prefix, cursor, result)
-                        : vxc_table_scan_open(fsm->table, db, vxc_row_key_slice(prefix),
-                                              vxc_row_key_slice(&skip->end), false);
+    switch (db) {
+    case VXC_DB_MAPS:
+        return vxc_element_decode(key, VXC_ROW_ELEMENT_KEY_MIN, body, &element) == 0 &&
+               vxc_element_is_expired(fsm, key, &element);
+    case VXC_DB_NAMES:
+        return key.size >= NAME_OFFSET && body.size == sizeof(uint64_t) &&
+               vxc_object_is_marked(fsm, vxc_load_be64(key.data + 1),
+                                    vxc_slice(key.data + NAME_OFFSET, key.size - NAME_OFFSET),
+                                    vxc_load_u64(body.data));
+    case VXC_DB_COUNTERS:
+        return vxc_counter_row_is_marked(fsm, key, body);
+    case VXC_DB_MULTIMAPS:
+        return vxc_multimap_row_is_marked(fsm, key, body);
+    case VXC_DB_LOCKS:
+        return vxc_lock_row_is_marked(fsm, body);
+    case VXC_DB_REGISTRATIONS:
+        return vxc_address_row_is_marked(fsm, key, body);
+    default:
+        return false;
+    }
 }
 
-void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
+struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                     struct vxc_slice prefix, const struct vxc_skip_start *start)
 {
-    if (!vxc_fsm_scans_may_wait(fsm)) {
+    const struct vxc_skip *skip = vxc_skips_find(fsm->skips, start);
+
+    return vxc_table_scan_open(fsm->table, db, prefix,
+                               vxc_row_key_slice(skip != NULL ? &skip->end : &start->key),
+                               skip == NULL && start->after);
+}
+
+static bool has_marks(const struct vxc_fsm *fsm)
+{
+    return HASH_CNT(by_key, fsm->marks->by_key) > fsm->marks->counts[VXC_MARK_DEADLINES];
+}
+
+void vxc_skips_shorten(struct vxc_fsm *fsm, const struct vxc_row_key *key)
+{
+    if (!vxc_fsm_scan_may_wait(fsm, VXC_OP_MAP_SCAN) && !has_marks(fsm)) {
         vxc_free(fsm->skips);
         fsm->skips = NULL;
         return;
@@ -92,18 +124,83 @@ void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
     }
 }
 
-/* Reads up to `rows` entries and closes the scan. True if all that it read have expired; *last is
- * the last expired one. */
-static bool pass_expired(const struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t rows,
-                         struct vxc_row_key *last)
+/* The rows of a query's page. */
+struct range {
+    enum vxc_database db;
+    struct vxc_row_key prefix;
+    struct vxc_skip_start start;
+};
+
+/* Sets the database and the prefix. False if the query can meet no absent row. */
+static bool find_prefix(struct vxc_fsm *fsm, const struct vxc_command *query, struct range *range)
+{
+    const uint8_t kind = vxc_op_info(query->op)->object;
+    struct vxc_object *map;
+
+    vxc_row_key_begin(&range->prefix);
+    switch (query->op) {
+    case VXC_OP_MAP_SCAN:
+        if (vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &map) != 0 ||
+            map == NULL) {
+            return false;
+        }
+        range->db = VXC_DB_MAPS;
+        vxc_object_row_key(map, &range->prefix);
+        return true;
+    case VXC_OP_MULTIMAP_GET:
+    case VXC_OP_MULTIMAP_SCAN:
+        range->db = VXC_DB_MULTIMAPS;
+        return vxc_multimap_range(fsm, query, &range->prefix) != 0;
+    case VXC_OP_MAP_LIST:
+    case VXC_OP_SET_LIST:
+    case VXC_OP_MULTIMAP_LIST:
+        range->db = VXC_DB_NAMES;
+        vxc_row_key_u8(&range->prefix, kind);
+        break;
+    case VXC_OP_COUNTER_LIST:
+        range->db = VXC_DB_COUNTERS;
+        break;
+    case VXC_OP_LOCK_LIST:
+        range->db = VXC_DB_LOCKS;
+        vxc_row_key_u8(&range->prefix, 'l');
+        break;
+    case VXC_OP_REGISTRATION_LIST:
+        range->db = VXC_DB_REGISTRATIONS;
+        vxc_row_key_u8(&range->prefix, VXC_ADDRESS_TAG);
+        break;
+    default:
+        return false;
+    }
+    vxc_row_key_u64(&range->prefix, query->namespace_id);
+    return true;
+}
+
+static bool find_range(struct vxc_fsm *fsm, const struct vxc_command *query, struct range *range)
+{
+    const struct vxc_slice cursor = query->op == VXC_OP_MULTIMAP_GET ? query->expect : query->key;
+
+    if (!find_prefix(fsm, query, range)) {
+        return false;
+    }
+    if (query->op == VXC_OP_REGISTRATION_LIST) {
+        range->start.after = false;
+        return vxc_registration_list_start(query, &range->start.key);
+    }
+    range->start.after = cursor.data != NULL;
+    return vxc_page_start(&range->prefix, cursor, &range->start.key);
+}
+
+/* Reads up to `rows` rows. True if all that it read are absent; *last is the last absent one. */
+static bool pass_absent(struct vxc_fsm *fsm, const struct range *range, uint32_t rows,
+                        struct vxc_row_key *last)
 {
     const uint64_t end_us = vxc_fsm_stalled_us(fsm) + VXC_STALL_US_PER_STEP;
-    struct vxc_element element;
+    struct vxc_table_scan *scan =
+        vxc_skip_scan(fsm, range->db, vxc_row_key_slice(&range->prefix), &range->start);
     struct vxc_slice key, body;
 
     while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
-           vxc_element_decode(key, VXC_ROW_ELEMENT_KEY_MIN, body, &element) == 0 &&
-           vxc_element_is_expired(fsm, key, &element)) {
+           vxc_row_is_absent(fsm, range->db, key, body)) {
         /* The first one may be the last of the previous call. */
         rows = last->size != 0 && vxc_fsm_stalled_us(fsm) >= end_us ? 0 : rows - 1;
         vxc_row_key_set(last, key);
@@ -112,35 +209,30 @@ static bool pass_expired(const struct vxc_fsm *fsm, struct vxc_table_scan *scan,
     return rows == 0;
 }
 
-bool vxc_fsm_scans_may_wait(const struct vxc_fsm *fsm)
+bool vxc_fsm_scan_may_wait(const struct vxc_fsm *fsm, uint16_t op)
 {
+    if (op != VXC_OP_MAP_SCAN) {
+        return has_marks(fsm) && vxc_op_does(op, VXC_EFFECT_SCAN);
+    }
     return !vxc_expired_is_counted(fsm) ||
-           vxc_fsm_expiry_stats(fsm).backlog_rows >=
+           vxc_fsm_expired_rows(fsm) >=
                VXC_EXPIRY_SKIP_ROWS / (vxc_fsm_is_cold(fsm) ? VXC_EXPIRY_SLOW_DIVISOR : 1);
 }
 
 bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query)
 {
-    struct vxc_skip_start start = {.after = query->key.data != NULL};
-    struct vxc_row_key prefix, last = {0};
-    struct vxc_result unused;
-    struct vxc_object *map;
+    VXC_UNINITIALIZED struct range range;
+    struct vxc_row_key last = {0};
     struct vxc_skip *skip;
     bool waits;
 
-    if (vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &map) != 0 ||
-        map == NULL) {
+    if (!find_range(fsm, query, &range)) {
         return false;
     }
-    vxc_object_row_key(map, &prefix);
-    if (!vxc_page_start(&prefix, query->key, &start.key)) {
-        return false;
-    }
-    skip = vxc_skips_claim(&fsm->skips, &start);
-    waits = pass_expired(fsm, vxc_skip_scan(fsm, VXC_DB_MAPS, &prefix, query->key, &unused),
-                         skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
+    skip = vxc_skips_claim(&fsm->skips, &range.start);
+    waits = pass_absent(fsm, &range, skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
     if (skip != NULL && waits) { /* the query itself passes the last few, as its own work */
-        skip->start = start;
+        skip->start = range.start;
         skip->end = last;
     }
     if (skip != NULL) {

@@ -1,6 +1,6 @@
-/* Skips: long ranges of expired entries at the start of a page.
+/* Skips: long ranges of absent rows, which are expired or marked, at the start of a page.
  *
- * A page has at least one row if any remain, however many expired entries precede it. Those are
+ * A page has at least one row if any remain, however many absent ones precede it. Those are
  * passed over several turns beforehand (vxc_fsm_scan_must_wait). A write into the range shortens
  * it, so the page still shows the state at its own index. Skips are not replicated.
  *
@@ -32,12 +32,31 @@ bool vxc_skips_concern(const struct vxc_skips *skips, const struct vxc_row_key *
 struct vxc_skip *vxc_skips_claim(struct vxc_skips **skips, const struct vxc_skip_start *start);
 void vxc_skips_reserve(const struct vxc_skips *skips, struct vxc_skip *skip, bool reserved);
 
-/* As vxc_page_scan(), but starts after the entries that are known to have expired. */
-struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                                     struct vxc_result *result);
+/* Whether a stored row is expired or marked. Only a put can make it visible again. */
+bool vxc_row_is_absent(struct vxc_fsm *fsm, enum vxc_database db, struct vxc_slice key,
+                       struct vxc_slice body);
+/* Its cases, in the modules that own the rows. */
+bool vxc_counter_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
+                               struct vxc_slice body);
+bool vxc_multimap_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
+                                struct vxc_slice body);
+bool vxc_lock_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice body);
+bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
+/* Where a page of REGISTRATION_LIST starts. False if the cursor is invalid. */
+bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *from);
 
-/* A map entry was written. Only needed if fsm->skips is not NULL. */
-void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key);
+/* A scan from `start`, or from the end of its skip. */
+struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                     struct vxc_slice prefix, const struct vxc_skip_start *start);
+
+void vxc_skips_shorten(struct vxc_fsm *fsm, const struct vxc_row_key *key);
+
+/* Follows the put of a row that could have been absent. */
+static inline void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
+{
+    if (fsm->skips != NULL) {
+        vxc_skips_shorten(fsm, key);
+    }
+}
 
 #endif

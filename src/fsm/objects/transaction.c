@@ -17,6 +17,7 @@
  */
 #include "base/check.h"
 #include "base/order.h"
+#include "fsm/horizon.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"
 #include "fsm/objects/net_growth.h"
@@ -148,6 +149,21 @@ static bool check_kinds(const struct vxc_command *transaction, unsigned format,
     }
     return check_operations(then, fits_transaction, text, result) &&
            check_operations(otherwise, fits_transaction, text, result);
+}
+
+/* An entry whose event is late must not expire between the comparisons and the writes. */
+static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *transaction,
+                                struct vxc_slice list)
+{
+    struct walk walk = walk_of(transaction, list);
+    struct vxc_command command;
+
+    while (vxc_horizon_lags(fsm) && walk_next(&walk, &command)) {
+        if (vxc_op_info(command.op)->object == VXC_OBJECT_MAP &&
+            vxc_op_does(command.op, VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) {
+            vxc_map_entry_catch_up(fsm, &command);
+        }
+    }
 }
 
 /* ---- compares ---- */
@@ -457,6 +473,7 @@ static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
         size_t start = out->size;
 
         vxc_buffer_clear(&fsm->scratch);
+        command.flags |= transaction->flags & VXC_COMMAND_TRANSIENT;
         vxc_fsm_execute(fsm, &command, &outcome);
         vxc_check(outcome.code == 0); /* the survey has seen everything that could refuse it */
         if (vxc_buffer_put_u32(out, 0) != 0 || vxc_result_encode(&outcome, out) != 0) {
@@ -477,6 +494,9 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
     if (!check_kinds(command, fsm->format, result)) {
         return;
     }
+    expire_late_entries(fsm, command, command->key);
+    expire_late_entries(fsm, command, command->value);
+    expire_late_entries(fsm, command, command->expect);
     holds = compares_hold(fsm, command);
     list = holds ? command->value : command->expect;
     if (survey_list(fsm, command, list, result)) {
@@ -494,8 +514,11 @@ bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *sync,
         !check_operations(walk, fits_sync,
                           "a state sync can only write to maps, sets, multimaps and counters, and "
                           "create or destroy locks",
-                          result) ||
-        !survey_list(fsm, sync, sync->value, result)) {
+                          result)) {
+        return false;
+    }
+    expire_late_entries(fsm, sync, sync->value);
+    if (!survey_list(fsm, sync, sync->value, result)) {
         return false;
     }
     run_list(fsm, sync, sync->value, result);

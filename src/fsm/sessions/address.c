@@ -1,6 +1,8 @@
 #include "fsm/sessions/address.h"
 
 #include "fsm/memory.h"
+#include "fsm/objects/skip.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/usage.h"
 
 #include <stdlib.h>
@@ -226,27 +228,32 @@ static void sort_list(struct vxc_buffer *list, struct place *places, uint32_t co
 }
 
 /* False when one of the `count` rows is missing or malformed. */
-static bool read_items(struct vxc_table_scan *scan, uint32_t count, struct vxc_buffer *list)
+static bool read_items(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t count,
+                       struct vxc_buffer *list)
 {
     struct place *places = vxc_must_realloc(NULL, count, sizeof *places);
     struct vxc_address_item item;
     struct vxc_slice key;
     struct vxc_slice body;
     bool sorted = true;
-    uint32_t i = 0;
+    uint32_t i = 0, shown = 0;
 
     for (; i < count && vxc_table_scan_next(scan, &key, &body) &&
            vxc_address_key_of(key).size != key.size && item_decode(body, &item);
          i++) {
-        places[i] =
+        if (vxc_sessions_have_marks(fsm) && vxc_registration_is_marked(fsm, item.session, key)) {
+            continue;
+        }
+        places[shown] =
             (struct place){.order = item.order,
                            .offset = (uint32_t)list->size,
                            .size = (uint32_t)vxc_address_item_size(item.node_id, item.data)};
         list_add(list, &item, item.data);
-        sorted = sorted && (i == 0 || places[i - 1].order < item.order);
+        sorted = sorted && (shown == 0 || places[shown - 1].order < item.order);
+        shown++;
     }
     if (i == count && !sorted) {
-        sort_list(list, places, count);
+        sort_list(list, places, shown);
     }
     vxc_free(places);
     return i == count;
@@ -273,13 +280,40 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
         vxc_must(vxc_buffer_append(&address->row, body.data + HEADER_HEAD_SIZE,
                                    body.size - HEADER_HEAD_SIZE));
         address->name = vxc_buffer_slice(&address->row);
-        if (read_items(scan, count, list)) {
+        if (read_items(fsm, scan, count, list)) {
             return true;
         }
     }
     vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
     list_begin(list);
     return false;
+}
+
+static bool item_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
+{
+    struct vxc_address_item item;
+
+    return item_decode(body, &item) && vxc_registration_is_marked(fsm, item.session, key);
+}
+
+/* A header is absent if all its registrations are, and those only together with it. */
+bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
+{
+    struct vxc_table_scan *scan;
+    struct vxc_row_key header;
+    bool is_marked = true;
+
+    if (!vxc_sessions_have_marks(fsm) || vxc_address_key_of(key).size != key.size) {
+        return vxc_sessions_have_marks(fsm) && item_is_marked(fsm, key, body);
+    }
+    vxc_row_key_set(&header, key);
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&header),
+                               vxc_row_key_slice(&header), true);
+    while (is_marked && vxc_table_scan_next(scan, &key, &body)) {
+        is_marked = item_is_marked(fsm, key, body);
+    }
+    vxc_table_scan_close(scan);
+    return is_marked;
 }
 
 /* ---- changing an address ---- */
@@ -469,6 +503,11 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
                      const struct vxc_address_item *old)
 {
     struct vxc_address_edit *edit = fsm->address;
+
+    if (old != NULL && vxc_registration_is_marked(fsm, old->session, row_key)) {
+        vxc_address_remove(fsm, row_key, old);
+        old = NULL;
+    }
     const bool changed = old == NULL || !vxc_slice_equal(old->data, item.data);
     const bool owned = old != NULL && old->session == item.session;
 
@@ -497,6 +536,7 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
     vxc_must(vxc_buffer_put_bytes(&edit->head, item.node_id));
     vxc_table_put(fsm->table, VXC_DB_REGISTRATIONS, row_key, vxc_buffer_slice(&edit->head),
                   item.data);
+    vxc_skips_note_put(fsm, &edit->key);
     if (old != NULL && !owned) {
         disown(fsm, old->session, row_key);
     }

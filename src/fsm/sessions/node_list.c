@@ -11,12 +11,12 @@ struct vxc_departed_node {
     struct vxc_node_entry entry;
     uint64_t epoch; /* at which it left */
     LIST_ENTRY(vxc_departed_node) of_list;
-    STAILQ_ENTRY(vxc_departed_node) of_registry;
+    TAILQ_ENTRY(vxc_departed_node) of_registry;
 };
 
 struct vxc_node_registry {
     struct vxc_node_list *spaces;
-    STAILQ_HEAD(, vxc_departed_node) departed; /* the oldest first */
+    TAILQ_HEAD(, vxc_departed_node) departed; /* the oldest first */
     size_t departed_count;
     size_t departed_bytes;
 };
@@ -120,11 +120,9 @@ static int compare_entries(const void *a, const void *b)
 
 /* ---- earlier lists ---- */
 
-static void drop_oldest_departed(struct vxc_node_registry *set)
+static void drop_departed(struct vxc_node_registry *set, struct vxc_departed_node *node)
 {
-    struct vxc_departed_node *node = STAILQ_FIRST(&set->departed);
-
-    STAILQ_REMOVE_HEAD(&set->departed, of_registry);
+    TAILQ_REMOVE(&set->departed, node, of_registry);
     LIST_REMOVE(node, of_list);
     set->departed_count--;
     set->departed_bytes -= node->entry.node_id.size;
@@ -140,12 +138,12 @@ void vxc_node_list_add_departed(struct vxc_node_registry *set, struct vxc_node_l
     node->entry = (struct vxc_node_entry){order, vxc_must_copy(node_id)};
     node->epoch = epoch;
     LIST_INSERT_HEAD(&space->departed, node, of_list);
-    STAILQ_INSERT_TAIL(&set->departed, node, of_registry);
+    TAILQ_INSERT_TAIL(&set->departed, node, of_registry);
     set->departed_count++;
     set->departed_bytes += node_id.size;
     while (set->departed_count > VXC_DEPARTED_NODES_MAX ||
            set->departed_bytes > VXC_DEPARTED_NODE_BYTES_MAX) {
-        drop_oldest_departed(set);
+        drop_departed(set, TAILQ_FIRST(&set->departed));
     }
 }
 
@@ -186,7 +184,7 @@ struct vxc_node_registry *vxc_node_lists_create(void)
     struct vxc_node_registry *set = vxc_calloc(1, sizeof *set);
 
     if (set != NULL) {
-        STAILQ_INIT(&set->departed);
+        TAILQ_INIT(&set->departed);
     }
     return set;
 }
@@ -200,6 +198,22 @@ void vxc_node_lists_sort(struct vxc_node_registry *set)
     }
 }
 
+void vxc_node_list_drop(struct vxc_node_registry *set, struct vxc_node_list *space)
+{
+    for (struct vxc_departed_node *node = LIST_FIRST(&space->departed), *next; node != NULL;
+         node = next) {
+        next = LIST_NEXT(node, of_list);
+        drop_departed(set, node);
+    }
+    HASH_DELETE(hh, set->spaces, space);
+    for (size_t i = 0; i < space->count; i++) {
+        vxc_slice_free(&space->entries[i].node_id);
+    }
+    vxc_free(space->entries);
+    vxc_buffer_free(&space->view);
+    vxc_free(space);
+}
+
 void vxc_node_lists_free(struct vxc_node_registry *set)
 {
     struct vxc_node_list *space;
@@ -208,18 +222,9 @@ void vxc_node_lists_free(struct vxc_node_registry *set)
     if (set == NULL) {
         return;
     }
-    while (set->departed_count > 0) {
-        drop_oldest_departed(set);
-    }
     HASH_ITER(hh, set->spaces, space, next)
     {
-        HASH_DELETE(hh, set->spaces, space);
-        for (size_t i = 0; i < space->count; i++) {
-            vxc_slice_free(&space->entries[i].node_id);
-        }
-        vxc_free(space->entries);
-        vxc_buffer_free(&space->view);
-        vxc_free(space);
+        vxc_node_list_drop(set, space);
     }
     vxc_free(set);
 }

@@ -35,6 +35,9 @@ struct vxc_node_list *vxc_node_list_find(const struct vxc_node_registry *set,
                                          uint64_t namespace_id);
 struct vxc_node_list *vxc_node_list_ensure(struct vxc_node_registry *set, uint64_t namespace_id);
 
+/* Frees the list, and forgets its departed nodes. */
+void vxc_node_list_drop(struct vxc_node_registry *set, struct vxc_node_list *space);
+
 void vxc_node_list_push(struct vxc_node_list *space, uint64_t order, struct vxc_slice node_id);
 void vxc_node_list_remove(struct vxc_node_list *space, uint64_t order);
 /* Records a node that left at `epoch`; epochs must rise from call to call. */

@@ -34,6 +34,7 @@
 #include "fsm/describe.h"
 #include "fsm/memory.h"
 #include "fsm/objects/ephemeral.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/sessions/node_list.h"
 #include "fsm/state.h"
 #include "fsm/usage.h"
@@ -117,6 +118,29 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
     return true;
 }
 
+/* The row of a node that is in the list. False if it is marked. */
+static bool row_at(struct vxc_fsm *fsm, const struct vxc_node_list *space, size_t position,
+                   struct node_row *row)
+{
+    if (!row_get(fsm, space->namespace_id, space->entries[position].node_id, row)) {
+        vxc_fsm_damaged(fsm, VXC_DB_NODES, "missing application node");
+        return false;
+    }
+    return !vxc_node_is_marked(fsm, row->session);
+}
+
+static bool has_nodes(struct vxc_fsm *fsm, const struct vxc_node_list *space)
+{
+    struct node_row row;
+
+    for (size_t i = 0; space != NULL && i < space->count; i++) {
+        if (!vxc_sessions_have_marks(fsm) || row_at(fsm, space, i, &row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int64_t usage_of(const struct node_row *row)
 {
     return vxc_usage_cost(row->node_id.size + row->info.size);
@@ -145,14 +169,19 @@ static bool charge(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
     return true;
 }
 
+static void epoch_key(struct vxc_row_key *key, uint64_t namespace_id)
+{
+    vxc_row_key_begin(key);
+    vxc_row_key_u64(key, namespace_id);
+    vxc_row_key_u8(key, 'e');
+}
+
 static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *space)
 {
     struct vxc_row_key key;
     uint8_t body[8 + 1] = {[8] = 1};
 
-    vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, space->namespace_id);
-    vxc_row_key_u8(&key, 'e');
+    epoch_key(&key, space->namespace_id);
     vxc_store_u64(body, space->epoch);
     vxc_table_put(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key),
                   vxc_slice(body, space->after_expiry ? 9 : 8), vxc_slice(NULL, 0));
@@ -219,6 +248,25 @@ void vxc_node_registry_free(struct vxc_fsm *fsm)
 {
     vxc_node_lists_free(fsm->nodes);
     fsm->nodes = NULL;
+}
+
+bool vxc_node_registry_is_empty(const struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+
+    return space == NULL || space->count == 0;
+}
+
+void vxc_node_registry_drop(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+    struct vxc_row_key key;
+
+    if (space != NULL) {
+        epoch_key(&key, namespace_id);
+        vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key));
+        vxc_node_list_drop(fsm->nodes, space);
+    }
 }
 
 /* ---- changes ---- */
@@ -325,7 +373,7 @@ static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_node_list *space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
 
-    if (space->count == 0 && command->name.size != 0) {
+    if (command->name.size != 0 && !has_nodes(fsm, space)) {
         vxc_map_clear_by_name(fsm, command->namespace_id, command->name);
     }
     space->epoch++;
@@ -380,15 +428,29 @@ static struct vxc_session *live_session(struct vxc_fsm *fsm, uint64_t id)
     return vxc_session_live(fsm, id) ? vxc_session_find(fsm, id) : NULL;
 }
 
+/* A marked node that is in the way of a join leaves ahead of its turn. */
+static void settle_marked(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    struct node_row row;
+
+    vxc_node_settle(fsm, command->session);
+    if (row_get(fsm, command->namespace_id, command->key, &row)) {
+        vxc_node_settle(fsm, row.session);
+    }
+}
+
 static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result)
 {
+    if (vxc_sessions_have_marks(fsm)) {
+        settle_marked(fsm, command);
+    }
     struct vxc_session *session = live_session(fsm, command->session);
     const char *text = NULL;
     int rv = check_join(fsm, command, session, &text);
     struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
     const bool has_patterns = fsm->format >= VXC_FORMAT_EPHEMERAL && command->expect.size != 0;
-    const bool destroys = has_patterns && (space == NULL || space->count == 0);
+    const bool destroys = has_patterns && !has_nodes(fsm, space);
     struct node_row row;
 
     if (rv == 0 && has_patterns) {
@@ -445,7 +507,7 @@ static bool own_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         return false;
     }
     *node_id = vxc_session_node_id(*session);
-    if (node_id->size == 0 ||
+    if (node_id->size == 0 || vxc_node_is_marked(fsm, command->session) ||
         (command->key.size != 0 && !vxc_slice_equal(command->key, *node_id))) {
         vxc_result_fail(result, VXC_ENOTFOUND, "the session has not joined under this node id");
         return false;
@@ -473,8 +535,8 @@ static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
         return;
     }
-    vxc_session_release(fsm, command->session, 1u << VXC_OWNED_REGISTRATION | 1u << VXC_OWNED_NODE,
-                        vxc_session_node_namespace(session), result, on_left);
+    vxc_session_withdraw(fsm, command->session, vxc_session_node_namespace(session), result,
+                         on_left);
 }
 
 static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -538,7 +600,7 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
     struct node_row row;
 
     if (!row_get(fsm, query->namespace_id, query->key, &row) ||
-        !vxc_slice_equal(row.node_id, query->key)) {
+        !vxc_slice_equal(row.node_id, query->key) || vxc_node_is_marked(fsm, row.session)) {
         vxc_result_fail(result, VXC_ENOTFOUND, "application node not found");
         return;
     }
@@ -587,9 +649,8 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     for (; space != NULL && position < space->count; position++) {
         const struct vxc_node_entry *entry = &space->entries[position];
         struct node_row row;
-        if (!row_get(fsm, space->namespace_id, entry->node_id, &row)) {
-            vxc_fsm_damaged(fsm, VXC_DB_NODES, "missing application node");
-            break;
+        if (!row_at(fsm, space, position, &row)) {
+            continue;
         }
         more = !vxc_page_has_room(&page, row.node_id.size + row.info.size);
         if (more) {
@@ -618,19 +679,24 @@ enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_
                                         bool (*is_alive)(void *data, uint64_t session), void *data)
 {
     const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+    enum vxc_presence presence = space != NULL && space->count == 0 && space->after_expiry
+                                     ? VXC_PRESENCE_EXPIRED
+                                     : VXC_PRESENCE_NONE;
 
-    if (space == NULL || space->count == 0) {
-        return space != NULL && space->after_expiry ? VXC_PRESENCE_EXPIRED : VXC_PRESENCE_NONE;
-    }
-    for (size_t i = 0; i < space->count; i++) {
-        struct node_row row;
+    for (size_t i = 0; space != NULL && i < space->count; i++) {
+        struct node_row row = {0};
 
-        if (row_get(fsm, namespace_id, space->entries[i].node_id, &row) &&
-            is_alive(data, row.session)) {
-            return VXC_PRESENCE_ALIVE;
+        if (row_at(fsm, space, i, &row)) {
+            if (is_alive(data, row.session)) {
+                return VXC_PRESENCE_ALIVE;
+            }
+            presence = VXC_PRESENCE_SILENT;
+        } else if (presence == VXC_PRESENCE_NONE && vxc_session_is_marked(fsm, row.session) &&
+                   vxc_session_has_expired(vxc_session_find(fsm, row.session))) {
+            presence = VXC_PRESENCE_EXPIRED;
         }
     }
-    return VXC_PRESENCE_SILENT;
+    return presence;
 }
 
 /* ---- dumps ---- */

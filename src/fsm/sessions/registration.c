@@ -19,7 +19,9 @@
 
 #include "fsm/describe.h"
 #include "fsm/memory.h"
+#include "fsm/objects/skip.h"
 #include "fsm/sessions/format1.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/usage.h"
 
 /* ---- checks ---- */
@@ -69,20 +71,21 @@ static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, co
     size_t size = fsm->address->view_size + vxc_address_item_size(item.node_id, item.data);
     struct vxc_address_item old;
     struct vxc_row_key key;
-    bool exists;
+    bool exists, is_visible;
     int rv;
 
     vxc_address_item_key(fsm, &key, item.node_id, item.seq);
     exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
+    is_visible = exists && !vxc_registration_is_marked(fsm, old.session, vxc_row_key_slice(&key));
     if (command->op == VXC_OP_REGISTRATION_REMOVE) {
-        if (exists) {
+        if (is_visible) {
             vxc_address_remove(fsm, vxc_row_key_slice(&key), &old);
         }
         return 0;
     }
     size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
-    rv = vxc_registration_check_limits(fsm, item.session, !exists || old.session != item.session,
-                                       size, text);
+    rv = vxc_registration_check_limits(fsm, item.session,
+                                       !is_visible || old.session != item.session, size, text);
     if (rv == 0 && !vxc_usage_fits(fsm, command->namespace_id,
                                    vxc_address_item_cost(fsm, &item) -
                                        (exists ? vxc_address_item_cost(fsm, &old) : 0))) {
@@ -190,7 +193,7 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
 
 /* The cursor of a page is the address part of a header key. A client may also continue with one
  * from before the migration, which is the address as format 1 has it in keys. */
-static bool list_start(const struct vxc_command *query, struct vxc_row_key *from)
+bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *from)
 {
     const struct vxc_slice cursor = query->key;
     struct vxc_slice tail;
@@ -220,28 +223,35 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
 {
     struct vxc_address address = {0};
     struct vxc_buffer list = {0};
+    struct vxc_skip_start start = {0};
     struct vxc_table_scan *scan;
-    struct vxc_row_key from;
     struct vxc_page page;
     bool more = false;
 
-    if (!list_start(query, &from)) {
+    if (!vxc_registration_list_start(query, &start.key)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return;
     }
+    const struct vxc_skip *skip = vxc_skips_find(fsm->skips, &start);
+
     scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS,
-                               vxc_slice(from.data, VXC_ADDRESS_PREFIX_SIZE),
-                               vxc_row_key_slice(&from), false);
+                               vxc_slice(start.key.data, VXC_ADDRESS_PREFIX_SIZE),
+                               skip != NULL ? vxc_address_key_of(vxc_row_key_slice(&skip->end))
+                                            : vxc_row_key_slice(&start.key),
+                               false);
     vxc_page_begin(fsm, &page, query->b);
     while (!more && vxc_address_read(fsm, scan, &address, &list)) {
         const struct vxc_slice view = vxc_buffer_slice(&list);
+        const struct vxc_slice tail = vxc_slice(address.key.data + VXC_ADDRESS_PREFIX_SIZE,
+                                                address.key.size - (size_t)VXC_ADDRESS_PREFIX_SIZE);
 
+        if (vxc_load_u32(view.data) == 0) {
+            more = vxc_page_pass(&page, tail);
+            continue;
+        }
         more = !vxc_page_has_room(&page, 4 + address.name.size + 4 + view.size);
         if (!more) {
-            vxc_page_add(&page,
-                         vxc_slice(address.key.data + VXC_ADDRESS_PREFIX_SIZE,
-                                   address.key.size - (size_t)VXC_ADDRESS_PREFIX_SIZE),
-                         address.name, &view);
+            vxc_page_add(&page, tail, address.name, &view);
         }
     }
     vxc_table_scan_close(scan);

@@ -1,9 +1,11 @@
 /* Resync: after a gap a node says what all its registrations are, and the rest follows in one
  * command. Nothing is written before it is known that every address can take what is wanted.
  *
- * A request can name several hundred thousand registrations, so every phase is a task step. */
+ * A request can name several hundred thousand registrations, so every phase is a task step. If
+ * the session has many more than that, all are marked (marked_sessions.h) and the wanted ones added. */
 #include "fsm/memory.h"
 #include "fsm/sessions/format1.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
 
@@ -32,6 +34,7 @@ struct resync {
     struct vxc_owned_cursor owned;
     uint64_t view_size; /* that the address being checked would get */
     int64_t growth;     /* of the namespace's usage, as far as it has been checked */
+    bool marks;
     bool changed;
     int code;
     const char *text;
@@ -124,6 +127,10 @@ static void sort_one(struct vxc_fsm *fsm, struct resync *r)
         r->code = vxc_format1_resync(fsm, &r->wanted, &r->changed, &r->text);
         r->phase = DONE;
     } else {
+        const uint64_t owned =
+            vxc_session_owned_count(fsm, r->wanted.session, VXC_OWNED_REGISTRATION);
+
+        r->marks = owned > r->wanted.count && !vxc_removal_fits(fsm, owned - r->wanted.count);
         r->phase = CHECK;
     }
 }
@@ -187,7 +194,7 @@ static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice 
     r->view_size = edit->view_size;
     vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                    vxc_row_key_slice(&edit->key));
-    r->owned.more = edit->count > 0; /* saves the scan for a new address */
+    r->owned.more = edit->count > 0 && !r->marks; /* saves the scan for a new address */
 }
 
 static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
@@ -253,7 +260,12 @@ static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
 {
     struct vxc_slice key;
 
-    if (!vxc_owned_next(fsm, &r->owned, &key)) {
+    if (r->marks) {
+        r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
+        vxc_registrations_mark(fsm, r->wanted.session, 0);
+        fsm->reclaim.added += r->wanted.count; /* or repeated resyncs could outrun the removal */
+    }
+    if (r->marks || !vxc_owned_next(fsm, &r->owned, &key)) {
         close_address(fsm, r);
         r->phase = APPLY;
         return;

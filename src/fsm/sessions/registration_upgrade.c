@@ -2,7 +2,8 @@
  * registration, in the same order. Readers see no change, so there is no event. Event rows of
  * format 1 remain valid and are dropped in their turn.
  *
- * The migration to format 6 moves the deadlines of lock waits. */
+ * The migration to format 6 moves the deadlines of lock waits. That to format 7 marks the deadlines
+ * that earlier formats have left behind. */
 #include "fsm/sessions/format1.h"
 
 #include "fsm/horizon.h"
@@ -78,10 +79,17 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     if (moves_deadlines && vxc_deadlines_migrate(fsm, &upgrade->waiter)) {
         return false;
     }
+    const bool enables_marks =
+        fsm->format < VXC_FORMAT_MARKS && upgrade->format >= VXC_FORMAT_MARKS;
+
     fsm->format = upgrade->format;
     if (moves_deadlines) {
         vxc_horizon_create(fsm);
         vxc_deadlines_load(fsm);
+    }
+    if (enables_marks) {
+        fsm->flagged_id = fsm->next_id;
+        vxc_deadlines_enable_marks(fsm);
     }
     fsm->meta_dirty = true;
     result->found = true;

@@ -22,12 +22,14 @@
  * The end of a session is one command: it takes away, in this order, registrations (with their
  * events), locks held (granted to the next in the queue), queue places, watches, the node entry
  * (its node-left event last), and then the lease. While that runs the session is not live: it is
- * granted nothing and told nothing but, at last, that it has ended.
+ * granted nothing and told nothing but, at last, that it has ended. From format 7 on, a session that
+ * owns too much for one log entry is marked instead (marked_sessions.h).
  */
 #include "fsm/sessions/session_internal.h"
 
 #include "base/memory.h"
 #include "base/planted.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
 
@@ -57,6 +59,13 @@ struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id)
         *recent = session;
     }
     return *recent;
+}
+
+struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id)
+{
+    struct vxc_session *session = vxc_session_find(fsm, id);
+
+    return session != NULL && session->is_marked ? NULL : session;
 }
 
 bool vxc_session_live(const struct vxc_fsm *fsm, uint64_t id)
@@ -150,15 +159,32 @@ static void session_free(struct vxc_session *session)
     vxc_free(session);
 }
 
-static void detach(struct vxc_fsm *fsm, struct vxc_session *session)
+void vxc_session_unlist(struct vxc_fsm *fsm, struct vxc_session *session)
 {
-    struct vxc_session_set *set = fsm->sessions;
-
-    HASH_DELETE(by_id, set->by_id, session);
     if (session->legacy) {
-        HASH_DELETE(by_legacy, set->by_legacy, session);
+        HASH_DELETE(by_legacy, fsm->sessions->by_legacy, session);
         fsm->stats.legacy_sessions--;
     }
+    fsm->stats.sessions--;
+    vxc_limit_count_session(fsm, session->user, -1);
+}
+
+void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session)
+{
+    struct vxc_session_set *set = fsm->sessions;
+    struct vxc_row_key key;
+
+    if (vxc_session_items(session) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
+        return;
+    }
+    vxc_session_row_key(&key, 's', session->id);
+    vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
+    if (!vxc_reply_window_is_blank(&session->replies)) {
+        vxc_session_row_key(&key, 'r', session->id);
+        vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
+    }
+    HASH_DELETE(by_id, set->by_id, session);
     if (session->lease_dirty || session->replies_dirty) {
         TAILQ_REMOVE(&set->dirty, session, dirty_link);
     }
@@ -166,8 +192,7 @@ static void detach(struct vxc_fsm *fsm, struct vxc_session *session)
         set->recent[session->id % VXC_RECENT_SESSIONS] = NULL;
     }
     set->name_bytes -= resident_name_bytes(session);
-    fsm->stats.sessions--;
-    vxc_limit_count_session(fsm, session->user, -1);
+    session_free(session);
 }
 
 int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err)
@@ -221,7 +246,7 @@ static bool is_passed_acquire(const struct vxc_fsm *fsm, const struct vxc_sessio
 bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_session *session =
-        command->sequence != 0 ? vxc_session_find(fsm, command->session) : NULL;
+        command->sequence != 0 ? vxc_session_find_open(fsm, command->session) : NULL;
 
     return session != NULL && (vxc_reply_window_has(&session->replies, command->sequence) ||
                                is_passed_acquire(fsm, session, command));
@@ -230,7 +255,7 @@ bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
 int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
     int rv;
 
     if (session == NULL) {
@@ -262,7 +287,7 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command,
                           const struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
 
     if (session == NULL) {
         return; /* it was this very command that ended it */
@@ -369,16 +394,9 @@ static void on_released(struct vxc_fsm *fsm, uint64_t id, uint64_t type, struct 
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
     struct vxc_subscriber *subscriber = session->watches.subscriber;
-    struct vxc_row_key key;
 
-    vxc_session_row_key(&key, 's', id);
-    vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
-    if (!vxc_reply_window_is_blank(&session->replies)) {
-        vxc_session_row_key(&key, 'r', id);
-        vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
-    }
-    detach(fsm, session);
-    session_free(session);
+    vxc_session_unlist(fsm, session);
+    vxc_session_remove(fsm, session);
     vxc_session_notify_end(fsm, id, subscriber, (enum vxc_event_type)type);
     result->found = true;
 }
@@ -387,6 +405,11 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
                         struct vxc_result *result)
 {
     vxc_check(!session->ending);
+    if (!vxc_removal_fits(fsm, vxc_session_items(session))) {
+        vxc_sessions_mark(fsm, session->id, type);
+        result->found = true;
+        return;
+    }
     session->ending = true;
     session->expired = type == VXC_EVENT_SESSION_EXPIRED;
     vxc_watches_mute(fsm, &session->watches);
@@ -430,6 +453,16 @@ static void expiry_free(struct vxc_task *task)
 
 void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
 {
+    uint64_t items = 0;
+
+    for (const struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
+        items += 1 + vxc_session_items(s);
+    }
+    if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_removal_fits(fsm, items)) {
+        vxc_sessions_mark(fsm, 0, VXC_EVENT_SESSION_EXPIRED);
+        result->found = true;
+        return;
+    }
     struct expiry *expiry = vxc_must_calloc(1, sizeof *expiry);
 
     for (struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
@@ -443,7 +476,7 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
 static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
 
     if (session == NULL) {
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
@@ -461,17 +494,17 @@ static bool is_spared(const struct vxc_fsm *fsm, const struct vxc_session *sessi
 
 static void withdraw(struct vxc_fsm *fsm, struct vxc_session *session, struct vxc_result *result)
 {
-    if (session->registrations > 0) {
+    if (vxc_session_registration_count(fsm, session->id) > 0) {
         session->withdrawn_index = fsm->index;
         vxc_session_lease_dirty(fsm, session);
-        vxc_session_release(fsm, session->id, 1u << VXC_OWNED_REGISTRATION, 0, result, NULL);
+        vxc_session_withdraw(fsm, session->id, 0, result, NULL);
     }
 }
 
 static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find(fsm, (uint64_t)command->a);
+    struct vxc_session *session = vxc_session_find_open(fsm, (uint64_t)command->a);
 
     if (session == NULL || (command->b != 0 && session->replies.heard_index > command->b)) {
         return;

@@ -93,7 +93,7 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
                  {VXC_OWNED_WAIT, "a lock request"},
                  {VXC_OWNED_REGISTRATION, "a registration"}};
     const struct judge judge = {data, allows};
-    struct vxc_session *session = vxc_session_find(fsm, id);
+    struct vxc_session *session = vxc_session_find_open(fsm, id);
     const char *what;
 
     if (session == NULL) {
@@ -118,7 +118,7 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
 
 bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_index_range range)
 {
-    struct vxc_session *session = vxc_session_find(fsm, id);
+    struct vxc_session *session = vxc_session_find_open(fsm, id);
     struct vxc_replay *replay;
     bool may = true;
 

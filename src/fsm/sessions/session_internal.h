@@ -23,7 +23,8 @@ struct vxc_session {
     uint32_t timeout_ms;
     bool legacy;
     bool ending;
-    bool expired; /* while ending: its client has not closed it */
+    bool is_marked; /* while ending: see marked_sessions.h */
+    bool expired;   /* while ending: its client has not closed it */
     uint8_t secret[VXC_SECRET_SIZE];
     uint64_t owned[VXC_OWNED_KINDS + 1]; /* by enum vxc_owned_kind */
     uint64_t registrations;
@@ -61,6 +62,18 @@ struct vxc_session *vxc_session_lookup(const struct vxc_session_set *set, uint64
 struct vxc_slice vxc_session_legacy_key(uint64_t namespace_id, struct vxc_slice node_id);
 /* Takes a session whose id, names and legacy key are set into the indexes. */
 void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session);
+/* Takes it out of the counts, limits and the index of legacy sessions. */
+void vxc_session_unlist(struct vxc_fsm *fsm, struct vxc_session *session);
+/* Removes and frees a session that is unlisted and owns nothing. */
+void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
+
+/* ---- what it owns (session_owned.c) ---- */
+
+uint64_t vxc_session_items(const struct vxc_session *session);
+void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+                              struct vxc_slice key);
+/* Of the registration with this row key. 0 if the session had no mark when it was added. */
+uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 
 /* ---- rows (session_row.c) ---- */
 

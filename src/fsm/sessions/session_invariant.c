@@ -6,6 +6,7 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "fsm/objects/lock_row.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/sessions/watch_internal.h"
 
 enum { SESSION_ITEMS = 8 }; /* checking a session with its replies costs as much as so many rows */
@@ -57,8 +58,9 @@ static void check_session(const struct vxc_fsm *fsm, const struct vxc_session *s
     vxc_check(session->opened_index <= fsm->applied_index + 1);
     vxc_check(session->legacy == (session->legacy_key.size != 0));
 
-    /* A session ends within one entry, so no commit contains a part of that. */
-    vxc_check(!session->ending || fsm->entry.paused);
+    /* Without a mark, a session ends within one entry, so no commit contains a part of that. */
+    vxc_check(!session->ending || session->is_marked || fsm->entry.paused);
+    vxc_check(!session->is_marked || vxc_marks_exist(fsm, VXC_MARK_SESSIONS));
     vxc_check(!session->expired || session->ending);
 
     vxc_check(session->owned[VXC_OWNED_NODE] == (session->node_id.size != 0));
@@ -86,7 +88,7 @@ static void check_sessions(const struct vxc_fsm *fsm)
 {
     const struct vxc_session_set *set = fsm->sessions;
     uint64_t owned[VXC_OWNED_KINDS + 1] = {0};
-    uint64_t registrations = 0, name_bytes = 0, legacy = 0, dirty = 0, recent = 0;
+    uint64_t registrations = 0, name_bytes = 0, open = 0, legacy = 0, dirty = 0, recent = 0;
 
     for (const struct vxc_session *s = set->by_id; s != NULL; s = s->by_id.next) {
         check_session(fsm, s);
@@ -95,7 +97,8 @@ static void check_sessions(const struct vxc_fsm *fsm)
         }
         registrations += s->registrations;
         name_bytes += s->name.size + s->node_id.size + s->legacy_key.size;
-        legacy += s->legacy;
+        open += !s->is_marked;
+        legacy += s->legacy && !s->is_marked;
         dirty += s->lease_dirty || s->replies_dirty;
         recent += set->recent[s->id % VXC_RECENT_SESSIONS] == s;
     }
@@ -107,6 +110,7 @@ static void check_sessions(const struct vxc_fsm *fsm)
     vxc_check(registrations == fsm->stats.registrations);
 
     vxc_check(name_bytes == set->name_bytes);
+    vxc_check(open == fsm->stats.sessions);
     vxc_check(legacy == fsm->stats.legacy_sessions);
     vxc_check(dirty == count_dirty(set));
     for (unsigned i = 0; i < VXC_RECENT_SESSIONS; i++) {
@@ -178,8 +182,9 @@ static void check_lock(const struct vxc_fsm *fsm, struct vxc_slice key)
     vxc_check((lock.waiter_count == 0) == (lock.first.session == 0));
     vxc_check((lock.waiter_count <= 1) == is_same(lock.first, lock.last));
     if (lock.holder == 0) {
-        vxc_check(lock.waiter_count == 0); /* a release grants the lock to the next waiter */
-        vxc_check(lock.created);
+        /* A release grants the lock to the next waiter. */
+        vxc_check(lock.waiter_count == 0 ? lock.created
+                                         : vxc_session_is_marked(fsm, lock.first.session));
         return;
     }
     vxc_check(lock.token < fsm->next_token); /* the next holder gets a higher fencing token */
@@ -253,13 +258,14 @@ void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step)
     if (fsm->damage.code != 0 || vxc_table_error(fsm->table, NULL) != 0) {
         return; /* corrupt input, for which the node is about to exit with its own message */
     }
-    vxc_check(HASH_CNT(by_id, set->by_id) == fsm->stats.sessions);
     vxc_check(HASH_CNT(by_legacy, set->by_legacy) == fsm->stats.legacy_sessions);
     vxc_check(HASH_COUNT(fsm->watches->by_id) == fsm->stats.watches);
     vxc_check(fsm->stats.locks_held <= fsm->stats.locks);
-    vxc_check(fsm->stats.locks_held > 0 || fsm->stats.locks_waiting == 0);
+    vxc_check(fsm->stats.locks_held > 0 || fsm->stats.locks_waiting == 0 ||
+              vxc_marks_exist(fsm, VXC_MARK_SESSIONS));
     vxc_check(fsm->time_ms <= fsm->stamp_ms); /* nothing expires early */
-    if (vxc_scan_is_due(step, SESSION_ITEMS * fsm->stats.sessions + fsm->stats.watches)) {
+    if (vxc_scan_is_due(step, SESSION_ITEMS * (uint64_t)HASH_CNT(by_id, set->by_id) +
+                                  fsm->stats.watches)) {
         check_sessions(fsm);
     }
     vxc_table_stats(fsm->table, &table);

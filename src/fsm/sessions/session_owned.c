@@ -2,6 +2,7 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "base/order.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"
 
 enum { OWNED_BATCH_SIZE = 16 * 1024 }; /* bytes of keys that a cursor copies per scan */
@@ -49,28 +50,55 @@ static void count_owned(struct vxc_fsm *fsm, struct vxc_session *session, enum v
     vxc_session_lease_dirty(fsm, session);
 }
 
+static struct vxc_mark *find_mark(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind)
+{
+    return kind == VXC_OWNED_REGISTRATION && vxc_marks_exist(fsm, VXC_MARK_REGISTRATIONS)
+               ? vxc_registrations_find_mark(fsm, id)
+               : NULL;
+}
+
 void vxc_session_own(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
                      struct vxc_slice key)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
+    const bool has_version = find_mark(fsm, id, kind) != NULL;
     struct vxc_row_key row;
+    uint8_t version[8];
 
     vxc_check(session != NULL);
     vxc_check(!session->ending);
     vxc_session_owned_key(&row, id, kind, key);
-    vxc_table_put(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), vxc_slice(NULL, 0),
-                  vxc_slice(NULL, 0));
+    vxc_store_u64(version, vxc_fsm_version(fsm));
+    vxc_table_put(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row),
+                  vxc_slice(version, has_version ? sizeof version : 0), vxc_slice(NULL, 0));
     count_owned(fsm, session, kind, 1);
+}
+
+uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
+{
+    struct vxc_row_key row;
+    struct vxc_slice body;
+
+    vxc_session_owned_key(&row, id, VXC_OWNED_REGISTRATION, key);
+    return vxc_table_get(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), &body) == 0 &&
+                   body.size == sizeof(uint64_t)
+               ? vxc_load_u64(body.data)
+               : 0;
 }
 
 void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
                         struct vxc_slice key)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
+    struct vxc_mark *mark = find_mark(fsm, id, kind);
     struct vxc_row_key row;
 
     vxc_check(session != NULL);
     vxc_check(session->owned[kind] > 0);
+    if (mark != NULL && vxc_session_owned_version(fsm, id, key) < mark->version) {
+        mark->rows -= mark->rows > 0;
+        vxc_mark_changed(fsm, mark);
+    }
     vxc_session_owned_key(&row, id, kind, key);
     vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row));
     count_owned(fsm, session, kind, (uint64_t)-1);
@@ -93,6 +121,16 @@ uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t id, enum vxc_owne
     return session == NULL ? 0 : session->owned[kind];
 }
 
+uint64_t vxc_session_items(const struct vxc_session *session)
+{
+    uint64_t items = 0;
+
+    for (int kind = 1; kind <= VXC_OWNED_KINDS; kind++) {
+        items += session->owned[kind];
+    }
+    return items;
+}
+
 void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t id, int64_t more)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
@@ -111,8 +149,9 @@ void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t id, int64_t m
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t id)
 {
     const struct vxc_session *session = vxc_session_find(fsm, id);
+    const struct vxc_mark *mark = find_mark(fsm, id, VXC_OWNED_REGISTRATION);
 
-    return session == NULL ? 0 : session->registrations;
+    return session == NULL ? 0 : session->registrations - (mark != NULL ? mark->rows : 0);
 }
 
 void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t namespace_id,
@@ -193,9 +232,19 @@ struct release {
     uint64_t argument;
 };
 
-static void release_one(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                        struct vxc_slice key)
+static uint64_t dirty_bytes(const struct vxc_fsm *fsm)
 {
+    struct vxc_table_stats stats;
+
+    vxc_table_stats(fsm->table, &stats);
+    return stats.dirty_bytes;
+}
+
+void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+                              struct vxc_slice key)
+{
+    const uint64_t before = dirty_bytes(fsm);
+
     switch (kind) {
     case VXC_OWNED_REGISTRATION:
         vxc_registration_disown(fsm, session, key);
@@ -212,7 +261,10 @@ static void release_one(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_ki
     case VXC_OWNED_NODE:
         vxc_node_registry_disown(fsm, session, key);
         break;
+    default:
+        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a session owns a resource of an unknown kind");
     }
+    fsm->released_bytes += vxc_max_u64(dirty_bytes(fsm), before) - before;
 }
 
 /* Opens the next kind of which the session owns something; false when there is none. */
@@ -228,24 +280,13 @@ static bool next_kind(struct vxc_fsm *fsm, struct release *release)
     return false;
 }
 
-static uint64_t dirty_bytes(const struct vxc_fsm *fsm)
-{
-    struct vxc_table_stats stats;
-
-    vxc_table_stats(fsm->table, &stats);
-    return stats.dirty_bytes;
-}
-
 static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
     struct release *release = (struct release *)task;
     struct vxc_slice key;
 
     if (vxc_owned_next(fsm, &release->cursor, &key)) {
-        const uint64_t before = dirty_bytes(fsm);
-
-        release_one(fsm, release->session, release->kind, key);
-        fsm->released_bytes += vxc_max_u64(dirty_bytes(fsm), before) - before;
+        vxc_session_release_item(fsm, release->session, release->kind, key);
         return false;
     }
     if (release->kind == VXC_OWNED_REGISTRATION) {
@@ -289,4 +330,19 @@ void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, 
                          struct vxc_result *result, vxc_released_cb *done)
 {
     vxc_task_run(fsm, vxc_session_release_task(session, kinds, argument, done), result);
+}
+
+void vxc_session_withdraw(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
+                          struct vxc_result *result, vxc_released_cb *done)
+{
+    const unsigned kinds = 1u << VXC_OWNED_REGISTRATION | (done != NULL ? 1u << VXC_OWNED_NODE : 0);
+
+    if (vxc_removal_fits(fsm, vxc_session_owned_count(fsm, session, VXC_OWNED_REGISTRATION))) {
+        vxc_session_release(fsm, session, kinds, argument, result, done);
+        return;
+    }
+    vxc_registrations_mark(fsm, session, done != NULL ? VXC_MARK_LEAVES : 0);
+    if (done != NULL) {
+        done(fsm, session, argument, result);
+    }
 }

@@ -2,9 +2,17 @@
  */
 #include "fsm/sessions/session_internal.h"
 
+#include "fsm/sessions/marked_sessions.h"
+
 enum { RECORD_LEGACY = 1 };
 
-static void view_of(const struct vxc_session *session, struct vxc_session_view *view)
+static struct vxc_slice node_id_of(const struct vxc_fsm *fsm, const struct vxc_session *session)
+{
+    return vxc_node_is_marked(fsm, session->id) ? vxc_slice(NULL, 0) : session->node_id;
+}
+
+static void view_of(struct vxc_fsm *fsm, const struct vxc_session *session,
+                    struct vxc_session_view *view)
 {
     *view = (struct vxc_session_view){
         .id = session->id,
@@ -12,11 +20,11 @@ static void view_of(const struct vxc_session *session, struct vxc_session_view *
         .timeout_ms = session->timeout_ms,
         .legacy = session->legacy,
         .secret = vxc_slice(session->secret, VXC_SECRET_SIZE),
-        .node_id = session->node_id,
+        .node_id = node_id_of(fsm, session),
         .user = session->user,
         .locks_held = session->owned[VXC_OWNED_LOCK],
         .locks_waiting = session->owned[VXC_OWNED_WAIT],
-        .registrations = session->registrations,
+        .registrations = vxc_session_registration_count(fsm, session->id),
         .watches = session->owned[VXC_OWNED_WATCH],
         .opened_index = session->opened_index,
         .withdrawn_index = session->withdrawn_index,
@@ -25,12 +33,12 @@ static void view_of(const struct vxc_session *session, struct vxc_session_view *
 
 int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t id, struct vxc_session_view *view)
 {
-    const struct vxc_session *session = vxc_session_find(fsm, id);
+    const struct vxc_session *session = vxc_session_find_open(fsm, id);
 
     if (session == NULL) {
         return VXC_ESESSION;
     }
-    view_of(session, view);
+    view_of(fsm, session, view);
     return 0;
 }
 
@@ -43,12 +51,39 @@ void vxc_fsm_each_session(struct vxc_fsm *fsm,
     HASH_ITER(by_id, fsm->sessions->by_id, session, next)
     {
         struct vxc_session_view view;
-        view_of(session, &view);
-        each(data, &view);
+
+        if (!session->is_marked) {
+            view_of(fsm, session, &view);
+            each(data, &view);
+        }
     }
 }
 
-static void record_encode(const struct vxc_session *session, struct vxc_buffer *out)
+bool vxc_sessions_use_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    for (const struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
+        struct vxc_owned_cursor cursor = {0};
+        struct vxc_row_key locks;
+        struct vxc_slice key;
+        bool uses = s->namespace_id == namespace_id;
+
+        if (!uses && s->owned[VXC_OWNED_LOCK] > 0) {
+            vxc_row_key_begin(&locks);
+            vxc_row_key_u8(&locks, 'l');
+            vxc_row_key_u64(&locks, namespace_id);
+            vxc_owned_open(&cursor, s->id, VXC_OWNED_LOCK, vxc_row_key_slice(&locks));
+            uses = vxc_owned_next(fsm, &cursor, &key);
+            vxc_owned_deinit(&cursor);
+        }
+        if (uses) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void record_encode(struct vxc_fsm *fsm, const struct vxc_session *session,
+                          struct vxc_buffer *out)
 {
     vxc_must(vxc_buffer_put_u64(out, session->id));
     vxc_must(vxc_buffer_put_u64(out, session->namespace_id));
@@ -57,19 +92,19 @@ static void record_encode(const struct vxc_session *session, struct vxc_buffer *
     vxc_must(vxc_buffer_put_u8(out, session->legacy ? RECORD_LEGACY : 0));
     vxc_must(vxc_buffer_put_u64(out, session->owned[VXC_OWNED_LOCK]));
     vxc_must(vxc_buffer_put_u64(out, session->owned[VXC_OWNED_WAIT]));
-    vxc_must(vxc_buffer_put_u64(out, session->registrations));
+    vxc_must(vxc_buffer_put_u64(out, vxc_session_registration_count(fsm, session->id)));
     vxc_must(vxc_buffer_put_u64(out, session->owned[VXC_OWNED_WATCH]));
-    vxc_must(vxc_buffer_put_bytes(out, session->node_id));
+    vxc_must(vxc_buffer_put_bytes(out, node_id_of(fsm, session)));
     vxc_must(vxc_buffer_put_bytes(out, session->name));
 }
 
 static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result)
 {
-    const struct vxc_session *session = vxc_session_find(fsm, (uint64_t)query->a);
+    const struct vxc_session *session = vxc_session_find_open(fsm, (uint64_t)query->a);
 
     if (session != NULL) {
-        record_encode(session, &fsm->scratch);
+        record_encode(fsm, session, &fsm->scratch);
         result->found = true;
         result->token = session->id;
         result->number = session->timeout_ms;
@@ -111,11 +146,11 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     {
         struct vxc_slice name;
         uint8_t tail[8];
-        if (session->id <= after) {
+        if (session->id <= after || session->is_marked) {
             continue;
         }
         vxc_buffer_clear(&record);
-        record_encode(session, &record);
+        record_encode(fsm, session, &record);
         names_size += vxc_fsm_namespace_name(fsm, session->namespace_id, &name) ? name.size : 0;
         if (!vxc_page_has_room(&page, record.size + names_size)) {
             more = true;

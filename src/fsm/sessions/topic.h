@@ -33,6 +33,7 @@ struct vxc_topic {
     LIST_ENTRY(vxc_topic) of_object; /* of a key */
     struct vxc_chain chain;
     struct vxc_history_marks history;
+    uint64_t since_ms;             /* of a whole map: since when it has had a watch */
     uint32_t old_value_watches;    /* among `watches` */
     uint64_t old_value_lost_index; /* of the newest event that lacks the old value for them */
     uint8_t bytes[];

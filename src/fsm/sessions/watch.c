@@ -18,6 +18,8 @@
  * Rows.  session(8) watch id(8)   added index u64 | added ordinal u32 | namespace u64 | kind u8 |
  *                                 has key u8 | name | key (u32 length + bytes each) |
  *                                 detail u8 (only if it is not 0; format 5)
+ *        From format 7 on, a map watch always has the detail, followed by the cluster time since
+ *        which the map has had watches without a gap, u64.
  */
 #include "fsm/sessions/watch_internal.h"
 
@@ -50,6 +52,7 @@ struct watch_row {
     struct vxc_slice name;
     struct vxc_slice filter; /* data == NULL: the whole object */
     enum vxc_watch_detail detail;
+    uint64_t since_ms;
 };
 
 static uint64_t resident_bytes(const struct vxc_topic *topic)
@@ -79,6 +82,7 @@ static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const str
     watch->detail = row->detail;
     watch->topic =
         vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
+    (watch->topic->object != NULL ? watch->topic->object : watch->topic)->since_ms = row->since_ms;
     LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
     LIST_INSERT_HEAD(&own->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
@@ -137,6 +141,7 @@ static void row_key(struct vxc_row_key *key, uint64_t session, uint64_t id)
 
 static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct vxc_slice key)
 {
+    const bool has_time = row->kind == VXC_WATCH_MAP && fsm->format >= VXC_FORMAT_MARKS;
     struct vxc_buffer body = {0};
 
     vxc_must(vxc_buffer_put_u64(&body, row->added.index));
@@ -146,8 +151,11 @@ static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct v
     vxc_must(vxc_buffer_put_u8(&body, row->filter.data != NULL));
     vxc_must(vxc_buffer_put_bytes(&body, row->name));
     vxc_must(vxc_buffer_put_bytes(&body, row->filter));
-    if (row->detail != VXC_DETAIL_NONE) {
+    if (row->detail != VXC_DETAIL_NONE || has_time) {
         vxc_must(vxc_buffer_put_u8(&body, (uint8_t)row->detail));
+    }
+    if (has_time) {
+        vxc_must(vxc_buffer_put_u64(&body, row->since_ms));
     }
     vxc_table_put(fsm->table, VXC_DB_WATCHES, key, vxc_buffer_slice(&body), vxc_slice(NULL, 0));
     vxc_buffer_free(&body);
@@ -167,9 +175,14 @@ static int row_decode(struct vxc_slice body, struct watch_row *row)
     row->name = vxc_reader_bytes(&reader);
     row->filter = vxc_reader_bytes(&reader);
     row->detail = VXC_DETAIL_NONE;
-    if (kind == VXC_WATCH_MAP && vxc_reader_left(&reader) == 1) {
+    row->since_ms = 0;
+    if (kind == VXC_WATCH_MAP && vxc_reader_left(&reader) > 0) {
+        const bool has_time = vxc_reader_left(&reader) > 1;
+
         row->detail = vxc_reader_u8(&reader);
-        if (row->detail != VXC_DETAIL_EXISTED && row->detail != VXC_DETAIL_OLD_VALUE) {
+        row->since_ms = has_time ? vxc_reader_u64(&reader) : 0;
+        if (row->detail != VXC_DETAIL_EXISTED && row->detail != VXC_DETAIL_OLD_VALUE &&
+            !(has_time && row->detail == VXC_DETAIL_NONE)) {
             return VXC_ECORRUPT;
         }
     }
@@ -342,6 +355,10 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (row.kind == VXC_WATCH_REGISTRATIONS) {
         row.filter = row.name.size != 0 ? row.name : vxc_slice(NULL, 0);
         row.name = vxc_slice(NULL, 0);
+    }
+    if (row.kind == VXC_WATCH_MAP && fsm->format >= VXC_FORMAT_MARKS &&
+        !vxc_map_watched_since(fsm, row.namespace_id, row.name, &row.since_ms)) {
+        row.since_ms = fsm->stamp_ms;
     }
     id = vxc_fsm_take_id(fsm);
     attach(fsm, command->session, id, &row);

@@ -10,6 +10,45 @@ bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
     return vxc_topic_find(&fsm->watches->topics, kind, namespace_id, name) != NULL;
 }
 
+bool vxc_map_watched_since(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
+                           uint64_t *since_ms)
+{
+    const struct vxc_topic *map =
+        vxc_topic_find(&fsm->watches->topics, VXC_WATCH_MAP, namespace_id, name);
+
+    *since_ms = map != NULL ? map->since_ms : 0;
+    return map != NULL;
+}
+
+bool vxc_map_key_watched(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
+                         struct vxc_slice key)
+{
+    const struct vxc_topics *topics = &fsm->watches->topics;
+    const struct vxc_topic *map = vxc_topic_find(topics, VXC_WATCH_MAP, namespace_id, name);
+
+    return !LIST_EMPTY(&map->watches) || vxc_topic_find_key(topics, map, key) != NULL;
+}
+
+size_t vxc_watches_each_object(const struct vxc_fsm *fsm, uint64_t namespace_id, void *data,
+                               void (*each)(void *data, enum vxc_watch_kind kind,
+                                            struct vxc_slice name))
+{
+    const struct vxc_topics *topics = &fsm->watches->topics;
+    size_t count = 0;
+
+    for (size_t i = 0; i < topics->bucket_count; i++) {
+        for (const struct vxc_topic *t = topics->buckets[i]; t != NULL; t = t->next) {
+            if (t->object == NULL && t->namespace_id == namespace_id) {
+                count++;
+                if (each != NULL) {
+                    each(data, t->kind, t->name);
+                }
+            }
+        }
+    }
+    return count;
+}
+
 /* Gives the event the next place in the order. */
 static struct vxc_event_record *record_event(struct vxc_fsm *fsm, struct vxc_event *event)
 {

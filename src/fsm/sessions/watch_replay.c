@@ -272,7 +272,7 @@ static enum vxc_feed_status read_next(struct vxc_replay *replay)
 /* Without a removed watch, its missed events could not be told from those of others. */
 static bool has_all_watches(const struct vxc_replay *replay)
 {
-    struct vxc_session *session = vxc_session_find(replay->fsm, replay->session);
+    struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);
 
     return session != NULL && vxc_session_watches(session)->removals == replay->removals;
 }

@@ -23,7 +23,7 @@ struct replicated {
     struct vxc_store_stats store;
     struct vxc_table_stats table;
     struct vxc_intended intended;
-    struct vxc_expiry_stats expiry;
+    uint64_t expired_rows;
     const struct vxc_failover *last_failover;
     uint64_t epoch, lag_ms, retained_bytes;
     enum vxc_admission write; /* what would become of an ordinary one */
@@ -53,7 +53,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     r->lag_ms = vxc_replica_lag_ms(n->replica);
     r->retained_bytes = vxc_replica_retained_bytes(n->replica);
     r->write = vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES);
-    r->expiry = vxc_fsm_expiry_stats(n->fsm);
+    r->expired_rows = vxc_fsm_expired_rows(n->fsm);
     r->format = vxc_fsm_format(n->fsm);
     r->is_primary = vxc_replica_is_primary(n->replica);
 }
@@ -639,7 +639,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     number(&w, "state_format", r.format);
     number(&w, "state_format_held", vxc_node_held_format(n));
     put_state(&w, &stats);
-    number(&w, "expiry_backlog", r.expiry.backlog_rows);
+    number(&w, "expiry_backlog", r.expired_rows);
     put_storage(&w, &stats, &r.store, &r.table);
     put_bounds(&w, n, &stats, &r);
     put_fullest_limit(&w, n);

@@ -45,7 +45,7 @@ static void put_many(struct world *world, unsigned first, unsigned count, int64_
 
 static uint64_t backlog(const struct cluster *c, uint64_t id)
 {
-    return vxc_fsm_expiry_stats(c->worlds[id].fsm).backlog_rows;
+    return vxc_fsm_expired_rows(c->worlds[id].fsm);
 }
 
 /* Returns the primary, in whose next turn ROWS entries expire. */
@@ -190,7 +190,7 @@ static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **st
         assert_in_range(i, 0, TURNS_MAX);
         cluster_turn(&c);
         assert_in_range(slow_reads(world->table) - reads, 0, 3 * VXC_EXPIRY_ROWS_PER_ENTRY);
-        const uint64_t rest = ROWS - vxc_fsm_expiry_stats(world->fsm).removed_total;
+        const uint64_t rest = ROWS - vxc_fsm_reclaim_stats(world->fsm).removed;
 
         assert_in_range(left - rest, 0, VXC_EXPIRY_ROWS_PER_ENTRY);
         left = rest;

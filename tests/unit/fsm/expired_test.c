@@ -3,6 +3,7 @@
 #include "fsm/expiry.h"
 #include "fsm/limit.h"
 #include "fsm/objects/skip.h"
+#include "fsm/reclaim.h"
 #include "harness.h"
 
 #include <stdio.h>
@@ -43,9 +44,9 @@ static const struct vxc_result *ask(struct harness *h, uint16_t op, const char *
 
 static uint64_t backlog(struct harness *h)
 {
-    while (vxc_fsm_count_expired(h->f.fsm)) {
+    while (vxc_fsm_count_reclaimable(h->f.fsm)) {
     }
-    return vxc_fsm_expiry_stats(h->f.fsm).backlog_rows;
+    return vxc_fsm_expired_rows(h->f.fsm);
 }
 
 static void keep_runs(void *data, const struct vxc_command *command)
@@ -59,7 +60,7 @@ static void remove_rows(struct harness *h, uint64_t rows)
     struct vxc_buffer runs = {0};
 
     (void)backlog(h);
-    vxc_fsm_plan_expiry(h->f.fsm, rows, &runs, keep_runs);
+    vxc_fsm_plan_reclaim(h->f.fsm, rows, &runs, keep_runs);
     assert_int_equal(
         harness_run(h, (struct vxc_command){.op = VXC_OP_EXPIRE, .value = vxc_buffer_slice(&runs)})
             ->code,
@@ -285,8 +286,8 @@ static void only_what_needs_the_count_waits_for_it(void **state)
     vxc_fsm_limit_work(fsm, WORK);
     assert_int_equal(put(h, 0, "m", 0, 0), 0);
     assert_false(vxc_fsm_is_paused(fsm));
-    assert_false(vxc_fsm_query_awaits_count(fsm, VXC_OP_MAP_GET));
-    assert_true(vxc_fsm_query_awaits_count(fsm, VXC_OP_MAP_SIZE));
+    assert_false(vxc_fsm_query_may_await_count(fsm, VXC_OP_MAP_GET));
+    assert_true(vxc_fsm_query_may_await_count(fsm, VXC_OP_MAP_SIZE));
     (void)harness_run(h, fixture_command(VXC_OP_MAP_CLEAR, "m", NULL, NULL));
     do {
         const uint64_t before = vxc_fsm_work(fsm);
@@ -311,7 +312,7 @@ static void beyond_its_memory_the_count_continues_on_demand(void **state)
     fixture_pass_time(&h->f, TTL_MS);
     vxc_fsm_limit_work(h->f.fsm, 1000);
     assert_in_range(backlog(h), MAPS / 2, MAPS - 1);
-    assert_true(vxc_fsm_query_awaits_count(h->f.fsm, VXC_OP_MAP_LIST));
+    assert_true(vxc_fsm_query_may_await_count(h->f.fsm, VXC_OP_MAP_LIST));
     assert_int_equal(backlog(h), MAPS);
 }
 

@@ -20,6 +20,7 @@
 #include "fsm/expiry.h"
 #include "fsm/fsm.h"
 #include "fsm/limit.h"
+#include "fsm/reclaim.h"
 #include "fsm/user.h"
 #include "lib/environment.h"
 #include "model.h"
@@ -897,8 +898,8 @@ static uint32_t defer_expiry(struct world *w, struct vxc_buffer *entry)
         vxc_entry_set_flags(entry, VXC_ENTRY_DEFERS_EXPIRY);
     }
     if (one_in(w, 15)) {
-        (void)vxc_fsm_count_expired(w->fast.fsm);
-        vxc_fsm_plan_expiry(w->fast.fsm, 1 + roll(w, 3), entry, add_expiry);
+        (void)vxc_fsm_count_reclaimable(w->fast.fsm);
+        vxc_fsm_plan_reclaim(w->fast.fsm, 1 + roll(w, 3), entry, add_expiry);
     }
     return entry->size != size;
 }

@@ -2,6 +2,7 @@
 #include "harness.h"
 
 #include "fsm/expiry.h"
+#include "fsm/reclaim.h"
 #include "lib/slow_reads.h"
 
 #include <stdio.h>
@@ -195,7 +196,7 @@ static void a_scan_passes_expired_entries_in_steps(void **state)
     fill(h, (struct vxc_command){.op = VXC_OP_MAP_PUT, .a = TTL_MS});
     fixture_pass_time(&h->f, TTL_MS);
     assert_int_equal(size_of(h, VXC_OP_MAP_SIZE), 1);
-    assert_true(vxc_fsm_scans_may_wait(h->f.fsm));
+    assert_true(vxc_fsm_scan_may_wait(h->f.fsm, VXC_OP_MAP_SCAN));
     uint64_t reads = slow_reads(h->f.table);
 
     while (vxc_fsm_scan_must_wait(h->f.fsm, &scan)) {

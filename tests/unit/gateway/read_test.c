@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "fsm/expiry.h"
+#include "fsm/reclaim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -280,7 +281,7 @@ static void a_size_between_writes_waits_for_the_count_of_expired_rows(void **sta
     world_commit(w);
     expect_add(&c, &id);
     client_expect_nothing(&c);
-    assert_false(vxc_fsm_count_expired(w->state.fsm));
+    assert_false(vxc_fsm_count_reclaimable(w->state.fsm));
     world_settle(w);
     world_commit(w);
     client_expect(&c, id++, VXC_KIND_NUMBER_REPLY, &m);

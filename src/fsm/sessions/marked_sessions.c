@@ -1,0 +1,200 @@
+/* While a session has a mark of its registrations, the 'o' row of a new one holds its version. */
+#include "fsm/sessions/marked_sessions.h"
+
+#include "base/order.h"
+#include "fsm/sessions/address.h"
+#include "fsm/sessions/session_internal.h"
+
+enum { ALL_SESSIONS = 0 };
+
+static struct vxc_slice subject_of(uint64_t session, uint8_t bytes[8])
+{
+    vxc_store_be64(bytes, session);
+    return vxc_slice(bytes, 8);
+}
+
+/* ---- sessions ---- */
+
+/* The first session that the mark covers, or the next one after `session`. */
+static struct vxc_session *next_covered(const struct vxc_fsm *fsm, const struct vxc_mark *mark,
+                                        const struct vxc_session *session)
+{
+    const uint64_t id = vxc_load_be64(mark->subject.data);
+    struct vxc_session *next = session == NULL ? fsm->sessions->by_id : session->by_id.next;
+
+    if (id != ALL_SESSIONS) {
+        return session == NULL ? vxc_session_lookup(fsm->sessions, id) : NULL;
+    }
+    return next != NULL && next->id < mark->id ? next : NULL;
+}
+
+static void hide(struct vxc_fsm *fsm, struct vxc_session *session, const struct vxc_mark *mark)
+{
+    vxc_session_unlist(fsm, session);
+    session->ending = session->is_marked = true;
+    session->expired = (mark->flags & VXC_MARK_EXPIRED) != 0;
+    vxc_watches_mute(fsm, &session->watches);
+}
+
+void vxc_sessions_load_marks(struct vxc_fsm *fsm)
+{
+    /* A session's own mark is older than one of all sessions, so it comes first. */
+    for (int of_all = 0; of_all <= 1; of_all++) {
+        for (struct vxc_mark *mark = fsm->marks->by_key; mark != NULL; mark = mark->by_key.next) {
+            if (mark->kind != VXC_MARK_SESSIONS ||
+                (vxc_load_be64(mark->subject.data) == ALL_SESSIONS) != of_all) {
+                continue;
+            }
+            for (struct vxc_session *s = NULL; (s = next_covered(fsm, mark, s)) != NULL;) {
+                if (!s->is_marked) {
+                    hide(fsm, s, mark);
+                }
+            }
+        }
+    }
+}
+
+void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type)
+{
+    const struct vxc_session *one = vxc_session_lookup(fsm->sessions, id);
+    uint8_t subject[8];
+    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_SESSIONS, subject_of(id, subject),
+                                         one != NULL ? one->namespace_id : VXC_MARK_ALL_NAMESPACES);
+
+    mark->flags = type == VXC_EVENT_SESSION_EXPIRED ? VXC_MARK_EXPIRED : 0;
+    fsm->address->version++;
+    for (struct vxc_session *s = NULL; (s = next_covered(fsm, mark, s)) != NULL;) {
+        struct vxc_subscriber *subscriber = s->watches.subscriber;
+
+        if (!s->is_marked) {
+            mark->rows += vxc_session_items(s);
+            hide(fsm, s, mark);
+            s->watches.subscriber = NULL;
+            vxc_session_notify_end(fsm, s->id, subscriber, type);
+        }
+    }
+}
+
+bool vxc_session_is_marked(const struct vxc_fsm *fsm, uint64_t id)
+{
+    const struct vxc_session *session =
+        vxc_marks_exist(fsm, VXC_MARK_SESSIONS) ? vxc_session_lookup(fsm->sessions, id) : NULL;
+
+    return session != NULL && session->is_marked;
+}
+
+/* Releases the marked items among the next rows of what a session owns. The prefix of these rows
+ * has `prefix_size` bytes. True if none follows. */
+static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t session,
+                          size_t prefix_size, uint64_t *items)
+{
+    VXC_UNINITIALIZED struct vxc_mark_batch batch;
+    struct vxc_row_key prefix;
+
+    vxc_session_owned_key(&prefix, session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+    const bool is_last = vxc_mark_next_batch(fsm, mark, VXC_DB_SESSIONS,
+                                             vxc_slice(prefix.data, prefix_size), &batch);
+
+    for (const struct vxc_row_key *row = batch.keys; row < batch.keys + batch.count; row++) {
+        if (row->size <= VXC_OWNED_HEAD_SIZE) {
+            vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "malformed resource of a session");
+            break;
+        }
+        const uint8_t kind = row->data[VXC_OWNED_HEAD_SIZE - 1];
+        const struct vxc_slice key =
+            vxc_slice(row->data + VXC_OWNED_HEAD_SIZE, row->size - (size_t)VXC_OWNED_HEAD_SIZE);
+
+        if (kind != VXC_OWNED_REGISTRATION) {
+            vxc_registration_disowned(fsm);
+        }
+        if (kind != VXC_OWNED_REGISTRATION || vxc_registration_is_marked(fsm, session, key)) {
+            vxc_session_release_item(fsm, session, kind, key);
+        }
+    }
+    vxc_registration_disowned(fsm);
+    *items += batch.count;
+    return is_last;
+}
+
+bool vxc_sessions_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+{
+    struct vxc_session *session = next_covered(fsm, mark, NULL);
+
+    if (session == NULL) {
+        return true;
+    }
+    if (release_batch(fsm, mark, session->id, VXC_OWNED_HEAD_SIZE - 1, items)) {
+        vxc_session_remove(fsm, session);
+        ++*items;
+    }
+    mark->rows -= vxc_min_u64(mark->rows, *items);
+    vxc_mark_changed(fsm, mark);
+    return next_covered(fsm, mark, NULL) == NULL;
+}
+
+/* ---- registrations ---- */
+
+struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t session)
+{
+    uint8_t subject[8];
+
+    return vxc_mark_find(fsm, VXC_MARK_REGISTRATIONS, subject_of(session, subject));
+}
+
+void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t id, uint8_t flags)
+{
+    const struct vxc_session *session = vxc_session_find(fsm, id);
+    uint8_t subject[8];
+    struct vxc_mark *mark =
+        vxc_mark_add(fsm, VXC_MARK_REGISTRATIONS, subject_of(id, subject), session->namespace_id);
+
+    mark->rows = session->registrations;
+    mark->flags |= flags;
+    fsm->address->version++;
+}
+
+bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+{
+    const struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
+
+    return vxc_session_is_marked(fsm, session) ||
+           (mark != NULL && vxc_session_owned_version(fsm, session, key) < mark->version);
+}
+
+bool vxc_registrations_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+{
+    const uint64_t session = vxc_load_be64(mark->subject.data);
+
+    if (!vxc_session_live(fsm, session)) {
+        return true; /* its end has taken over */
+    }
+    if (!release_batch(fsm, mark, session, VXC_OWNED_HEAD_SIZE, items) && mark->rows > 0) {
+        return false;
+    }
+    vxc_node_settle(fsm, session);
+    return true;
+}
+
+/* ---- node entries ---- */
+
+bool vxc_node_is_marked(const struct vxc_fsm *fsm, uint64_t session)
+{
+    const struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
+
+    return vxc_session_is_marked(fsm, session) ||
+           (mark != NULL && (mark->flags & VXC_MARK_LEAVES) != 0);
+}
+
+void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session)
+{
+    struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
+
+    if (vxc_node_is_marked(fsm, session) &&
+        vxc_session_owned_count(fsm, session, VXC_OWNED_NODE) > 0) {
+        vxc_node_registry_disown(fsm, session, vxc_slice(NULL, 0));
+    }
+    if (mark != NULL) {
+        mark->flags &= (uint8_t)~VXC_MARK_LEAVES;
+        vxc_mark_changed(fsm, mark);
+    }
+}

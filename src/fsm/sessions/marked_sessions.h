@@ -1,0 +1,36 @@
+/* Marks of the kinds SESSIONS and REGISTRATIONS (mark.h).
+ *
+ * A marked session has ended for its client and for all readers. It stays resident until all that
+ * it owned is removed, which happens in the usual order and with the usual events. A command that
+ * needs one of its locks, registrations or its node id removes that item ahead of its turn. */
+#ifndef VXC_FSM_SESSIONS_MARKED_SESSIONS_H
+#define VXC_FSM_SESSIONS_MARKED_SESSIONS_H
+
+#include "fsm/mark.h"
+
+/* Applies the marks to the sessions, after those and their watches were loaded. */
+void vxc_sessions_load_marks(struct vxc_fsm *fsm);
+
+/* Ends a session, or all if `id` is 0, with the event `type`. */
+void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
+/* Removes the registrations of a session; with VXC_MARK_LEAVES also its node entry. */
+void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
+
+/* While this is false, so are the functions below. */
+static inline bool vxc_sessions_have_marks(const struct vxc_fsm *fsm)
+{
+    return vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || vxc_marks_exist(fsm, VXC_MARK_REGISTRATIONS);
+}
+
+bool vxc_session_is_marked(const struct vxc_fsm *fsm, uint64_t session);
+bool vxc_node_is_marked(const struct vxc_fsm *fsm, uint64_t session);
+/* `key` is the row key of a registration that the session owns. */
+bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+
+/* The mark of a live session's registrations, whose `rows` are exactly those that it covers. NULL
+ * if there is none. */
+struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t session);
+/* Removes the session's node entry now if it is marked. */
+void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session);
+
+#endif
