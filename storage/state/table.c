@@ -89,9 +89,15 @@ int vxc_table_error(const struct vxc_table *table, struct vxc_error *err)
 
 /* ---- settling: what a finished commit leaves behind ---- */
 
+static uint32_t next_epoch(uint32_t epoch)
+{
+    return epoch == UINT32_MAX && !VXC_PLANTED(epoch_wraps_to_clean) ? 1 : epoch + 1;
+}
+
 static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
 {
-    return table->frozen_count > 0 && row->epoch - table->frozen[0]->epoch < table->frozen_count;
+    return table->frozen_count > 0 && row->epoch != 0 &&
+           vxc_batch_distance(table->frozen[0], row->epoch) < table->frozen_count;
 }
 
 /* Large values need their share of a small cache again on their way to the disk. */
@@ -533,7 +539,7 @@ void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta
     batch->meta = *meta;
     batch->meta.configuration = vxc_buffer_slice(&batch->configuration);
     table->frozen[table->frozen_count++] = batch;
-    table->dirty = vxc_batch_create(batch->epoch + 1);
+    table->dirty = vxc_batch_create(next_epoch(batch->epoch));
     if (table->frozen_count == 1) {
         commit_oldest(table);
     }

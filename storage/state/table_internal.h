@@ -188,6 +188,14 @@ struct vxc_batch {
     struct vxc_buffer configuration;
 };
 
+/* The number of freezes from this batch to the one with `epoch`. Epochs form a cycle that omits 0,
+ * the epoch of clean rows. Only the few batches that are not yet settled have rows with their
+ * epoch, so a number is free long before it is used again. */
+static inline uint32_t vxc_batch_distance(const struct vxc_batch *batch, uint32_t epoch)
+{
+    return epoch - batch->epoch - (epoch < batch->epoch ? 1 : 0);
+}
+
 void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, struct vxc_row *row);
 
 struct vxc_batch *vxc_batch_create(uint32_t epoch);

@@ -23,20 +23,27 @@ static bool is_detached(const struct vxc_row *row)
     return (row->marks & VXC_ROW_DETACHED) != 0;
 }
 
+/* The number of freezes since the batch was created. */
+static uint32_t age(const struct vxc_table *table, const struct vxc_batch *batch)
+{
+    return vxc_batch_distance(batch, table->dirty->epoch);
+}
+
 /* A row's epoch tells its state only if the batches are numbered in order. */
 static void check_batch_order(const struct vxc_table *table)
 {
     uint64_t applied_index = vxc_store_meta(table->store)->applied_index;
 
+    vxc_check(table->dirty->epoch != 0);
     vxc_check(table->frozen_count <= VXC_TABLE_FROZEN_MAX);
     for (unsigned i = 0; i < table->frozen_count; i++) {
-        vxc_check(table->frozen[i]->epoch + (table->frozen_count - i) == table->dirty->epoch);
+        vxc_check(age(table, table->frozen[i]) == table->frozen_count - i);
         vxc_check(table->frozen[i]->meta.applied_index >= applied_index);
         applied_index = table->frozen[i]->meta.applied_index;
     }
     for (const struct vxc_batch *batch = table->thawing; batch != NULL; batch = batch->next) {
-        vxc_check(batch->epoch < (batch->next != NULL ? batch->next->epoch
-                                                      : table->dirty->epoch - table->frozen_count));
+        vxc_check(age(table, batch) >
+                  (batch->next != NULL ? age(table, batch->next) : table->frozen_count));
     }
     vxc_check(table->thawing != NULL || table->thawing_rows == 0);
     vxc_check(table->thawing == NULL || table->thawing_next <= table->thawing->count);
@@ -65,7 +72,8 @@ static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batc
     for (size_t i = first; i < batch->count; i++) {
         struct vxc_row *row = batch->rows[i];
 
-        vxc_check(row->epoch >= batch->epoch);
+        vxc_check(row->epoch != 0);
+        vxc_check(vxc_batch_distance(batch, row->epoch) <= age(table, batch));
         if (row->epoch == batch->epoch) {
             vxc_check(is_detached(row) == (find(table, vxc_row_key_of(row)) != row));
             add_row(&sum, row);

@@ -264,6 +264,39 @@ static void table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thre
     run_model(test_seed(1000), false);
 }
 
+/* The starts put the last epoch at every position among the frozen and thawing batches. */
+static void table_agrees_with_a_naive_model_beyond_the_last_epoch(void **state)
+{
+    enum { STARTS = 12, COMMITS = 2 * STARTS };
+
+    (void)state;
+    for (uint32_t start = 0; start < STARTS; start++) {
+        struct driver d;
+
+        driver_init(&d, test_seed(1) + start, true);
+        d.table->dirty->epoch = UINT32_MAX - start;
+        for (unsigned commit = 0; commit < COMMITS; commit++) {
+            for (unsigned i = 0; i < 10; i++) {
+                d.index++;
+                change_object(&d);
+                change_plain(&d);
+                check_get(&d);
+            }
+            if (vxc_table_frozen_batches(d.table) == VXC_TABLE_FROZEN_MAX) {
+                assert_true(vxc_store_collect(d.store));
+                driver_thaw(&d);
+            }
+            driver_freeze(&d);
+            assert_int_not_equal(d.table->dirty->epoch, 0);
+            check_scan(&d);
+            vxc_table_invariant(d.table, 0);
+        }
+        driver_flush(&d);
+        assert_in_range(d.table->dirty->epoch, 1, COMMITS + 1);
+        driver_deinit(&d);
+    }
+}
+
 /* ---- single behaviours ---- */
 
 static void put_number(struct driver *d, enum vxc_database db, uint64_t number, size_t value_size)
@@ -521,6 +554,7 @@ int main(void)
         cmocka_unit_test(freeze_without_changes_commits_only_when_meta_moved),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_in_the_caller),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thread),
+        cmocka_unit_test(table_agrees_with_a_naive_model_beyond_the_last_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
