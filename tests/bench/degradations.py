@@ -12,6 +12,7 @@ from tenants import TIMEOUT_S, Load, Tenant
 SECONDS, QUICK_SECONDS = 20, 4  # of each observation; twice the session timeout
 LIGHT = Load("light", "put", sessions=5, rate=20, size=2000)
 HEAVY = Load("heavy", "put", rate=400, size=20_000)
+EXPIRY_KILL_DELAY_S = 0.2  # the expiry has begun, and the new primary inherits most of it
 Result = dict[str, float]
 
 
@@ -118,12 +119,20 @@ def _overload(t: Trial, factor: int) -> Result:
 def _expiry(t: Trial) -> Result:
     load = Load("bulk", "expire", size=100, keys=t.ctx.keys(120_000), ttl_s=2 * t.seconds + 1)
     bulk = t.start(load)
-    time.sleep(max(0, bulk.ready + load.ttl_s - 1 - time.monotonic()))
+    due = bulk.ready + load.ttl_s
+    time.sleep(max(0, due - 2 - time.monotonic()))
     if len(bulk.record().successes) < load.keys:
         raise BenchError("cannot write %d entries before they expire: the machine is too busy" % load.keys)
+    watcher = t.start(Load(load.name, "watch"))
     for machine in t.machines.members:
         machine.limit_disk(iops=3000)
-    return t.observe()
+    primary = t.current_primary_process()
+    time.sleep(max(0, due - 1 - time.monotonic()))
+
+    def kill_primary() -> None:
+        if time.monotonic() >= due + EXPIRY_KILL_DELAY_S:
+            primary.kill()
+    return t.observe(watcher, repeat=kill_primary)
 
 
 def _large_values(t: Trial) -> Result:
@@ -164,7 +173,8 @@ ROWS = {
     "handover": Row("the primary restarts while a follower with 2 % of a core lags", _handover),
     "overload-2": Row("a tenant offers twice the peak of 10 MB/s disks", lambda t: _overload(t, 2)),
     "overload-10": Row("a tenant offers 10 times that peak", lambda t: _overload(t, 10)),
-    "expiry": Row("120,000 entries expire together, at 3,000 IOPS", _expiry, ("etcd",), ("--memory", "128M")),
+    "expiry": Row("120,000 watched entries expire together at 3,000 IOPS, and the primary is killed", _expiry,
+                  ("etcd",), ("--memory", "128M")),
     "large-values": Row("one 15 MB put per second on 1 Gbit/s links", _large_values, ()),
     "slow-watcher": Row("a watcher on 20 Mbit/s follows 8 MB/s of writes", _slow_watcher, ("etcd",)),
     "tls": Row("the primary of 1,000 TLS clients is killed", lambda t: _crowd(t, 0), ("etcd",), tls=True),
