@@ -7,6 +7,7 @@ foreach(module catch_up command counter deadline describe ephemeral expired fsm 
 endforeach()
 vxc_test(fsm fencing SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 vxc_test(fsm bounds COST 10 SOURCES fixture.c bulk.c bounds_state.c LINK fsm_recipients PkgConfig::JANSSON)
+vxc_test(fsm churn SOURCES fixture.c bulk.c LINK fsm_recipients PkgConfig::JANSSON)
 foreach(module lock session)
     vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
