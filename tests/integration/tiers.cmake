@@ -41,6 +41,7 @@ vxc_script(cluster/history REQUIRES build.checker SOAK HISTORY_SECONDS=20 CLUSTE
 vxc_script(cluster/members_lost)
 vxc_script(cluster/quorum_lost)
 vxc_script(cluster/limits)
+vxc_script(cluster/reclaim)
 vxc_script(cluster/repair)
 vxc_script(cluster/restore_tokens)
 vxc_script(cluster/topology)
