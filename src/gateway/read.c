@@ -75,7 +75,7 @@ static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
     return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
            vxc_replica_advances(g->options.replica) &&
            vxc_fsm_next_deadline_ms(g->options.fsm) <= vxc_replica_overdue_ms(g->options.replica) &&
-           !VXC_PLANTED(time_read_precedes_expiry);
+           !VXC_PLANTED(late_entry_is_read);
 }
 
 /* Whether it may have to pass any number of rows that it does not return, or to wait. */

@@ -8,7 +8,8 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
     sites/disaster.c sites/failover.c sites/layout.c sites/request.c sites/scenario.c sites/switchover.c
     sites/survivors.c sites/verdict.c
-    ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
+    ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_lock.c
+    ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
 target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect

@@ -463,8 +463,9 @@ static bool has_right_view(struct world *world, unsigned client, const struct ev
     if (event->delta == 0 || deltas_wanted(client)) {
         return hash_of_list(notice->view) == (event->delta != 0 ? event->delta : event->list);
     }
-    /* The history has no changes from after the end of the session. */
+    /* The history has no changes from after the end of the session, and no list for a mark. */
     return cover(follower, events, count, hash_of_list(notice->view)) ||
+           history_marks_sessions(world) ||
            !history_has_session(history_of(&world->clients_of[client]), follower->session);
 }
 
@@ -592,7 +593,7 @@ bool check_is_quiet(struct world *world)
             return false;
         }
     }
-    return pipeline_is_idle(world) && !history_has_expired(witness_current(world->witness)) &&
+    return pipeline_is_idle(world) && !history_has_backlog(witness_current(world->witness)) &&
            who_lags(world, history_applied(witness_current(world->witness))) == 0;
 }
 

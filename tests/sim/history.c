@@ -38,6 +38,7 @@ struct history {
     struct model *model;
     struct vxc_command commands[COMMANDS_MAX]; /* of the entry being replayed */
     uint32_t command_count;
+    uint64_t owned; /* by all sessions, before the current command */
 
     struct outcome *outcomes; /* hash by session and sequence */
     size_t outcome_count, outcome_room;
@@ -188,6 +189,7 @@ static void note_lock_event(struct history *h, const struct received_event *e)
                       e->session, e->ticket);
     }
     if (e->type == VXC_EVENT_LOCK_GRANTED) {
+        model_note_grant(h->model, e->session, e->ticket);
         queues_grant(h->queues, h->fsm, e->session, e->ticket);
         take_token(h, e->session, e->token);
     } else {
@@ -346,6 +348,21 @@ static void trace_result(const struct history *h, uint32_t position, const struc
     vxc_buffer_free(&line);
 }
 
+static void check_removal(struct history *h, const struct vxc_command *c)
+{
+    const uint64_t before = h->owned;
+    struct vxc_fsm_stats stats;
+
+    vxc_fsm_stats(h->fsm, &stats);
+    h->owned = stats.registrations + stats.watches + stats.locks_held + stats.nodes;
+    h->world->counts.reclaims += h->last->history == h && c->op == VXC_OP_RECLAIM;
+    if (c->op != VXC_OP_RECLAIM && vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS &&
+        before > h->owned + history_removal_items(h->world) + 1) {
+        sim_violation(h->world, "removal: %s at entry %" PRIu64 " removes %" PRIu64 " items",
+                      vxc_op_name(c->op), h->applied, before - h->owned);
+    }
+}
+
 static void on_result(void *data, uint32_t position, const struct vxc_result *result)
 {
     struct history *h = data;
@@ -353,6 +370,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
 
     vxc_check(position < h->command_count);
     trace_result(h, position, result);
+    check_removal(h, c);
     h->world->counts.upgrades += h->last->history == h && c->op == VXC_OP_UPGRADE && result->found;
     if (h->world->access != NULL) {
         access_on_result(h->world, h->applied, c, result);
@@ -428,9 +446,20 @@ static void check_expiries(struct history *h)
     }
 }
 
-bool history_has_expired(const struct history *h)
+bool history_has_backlog(const struct history *h)
 {
-    return vxc_fsm_has_expired(h->fsm);
+    return vxc_fsm_has_expired(h->fsm) || vxc_fsm_plannable_rows(h->fsm) != 0;
+}
+
+bool history_marks_sessions(const struct world *world)
+{
+    return world->seed % 5 == 2 && (world->options.workload == SIM_WORKLOAD_DATA ||
+                                    world->options.workload == SIM_WORKLOAD_SITES);
+}
+
+uint64_t history_removal_items(const struct world *world)
+{
+    return history_marks_sessions(world) ? 2 : VXC_REMOVAL_ITEMS_PER_ENTRY;
 }
 
 static void apply_entry(struct history *h, struct entry *entry)
@@ -503,6 +532,10 @@ struct history *history_create(struct world *world, struct entry *last)
         sim_broken("a history: %s", err.text);
     }
     vxc_fsm_set_hooks(h->fsm, &hooks);
+    vxc_fsm_limit_removal(h->fsm, history_removal_items(world));
+    if (history_marks_sessions(world)) {
+        model_follow_grants(h->model);
+    }
     if (last != NULL) {
         replay_up_to(h, last);
     }

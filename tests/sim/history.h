@@ -67,7 +67,10 @@ bool history_is_spared(struct history *history, uint64_t session);
 uint64_t history_lock_token(struct history *history, uint64_t session, const char *name);
 uint64_t history_digest(struct history *history);
 
-/* Whether expired rows wait for their removal. */
-bool history_has_expired(const struct history *history);
+bool history_has_backlog(const struct history *history); /* of expired or marked rows */
+/* The items that one entry may remove. In some seeds they are so few that most sessions end with a
+ * mark. */
+uint64_t history_removal_items(const struct world *world);
+bool history_marks_sessions(const struct world *world);
 
 #endif

@@ -137,6 +137,7 @@ struct sim_counts {
     X(held_writes, "held_writes")                                                                  \
     X(paused_turns, "paused_turns")                                                                \
     X(deferred_expiries, "deferred_expiries")                                                      \
+    X(reclaims, "reclaims")                                                                        \
     X(upgrades, "upgrades")                                                                        \
     X(notices, "events")                                                                           \
     X(resyncs, "resyncs")                                                                          \

@@ -111,6 +111,81 @@ static void a_slow_follower_delays_the_removal_but_cannot_stop_it(void **state)
     drain_and_destroy(&c);
 }
 
+static void apply(struct cluster *c, const struct vxc_command *command)
+{
+    assert_int_equal(vxc_replica_propose(c->worlds[primary(c)].replica, command, NULL), 0);
+    turns(c, 10);
+}
+
+static void take_id(void *data, const struct vxc_session_view *session)
+{
+    *(uint64_t *)data = session->id;
+}
+
+/* Returns the primary, which has ROWS entries with a TTL. */
+static struct world *start_latest(struct cluster *c)
+{
+    stalled = NULL;
+    cluster_create_of(c, 3);
+    apply(c, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST});
+    put_many(&c->worlds[primary(c)], 0, ROWS, TTL_MS);
+    turns(c, 2 * TURNS_S);
+    return &c->worlds[primary(c)];
+}
+
+static void a_new_primary_is_ready_while_events_are_owed(void **state)
+{
+    struct vxc_command watch = {
+        .op = VXC_OP_WATCH_ADD, .name = vxc_slice_of_string("bulk"), .a = VXC_WATCH_MAP};
+    struct cluster c;
+    struct world *old = start_latest(&c);
+
+    (void)state;
+    apply(&c, &(struct vxc_command){.op = VXC_OP_SESSION_OPEN,
+                                    .value = vxc_slice_of_string("0123456789abcdef"),
+                                    .a = 20000});
+    vxc_fsm_each_session(old->fsm, take_id, &watch.session);
+    apply(&c, &watch);
+    crash(&c, primary(&c));
+    for (uint64_t i = 1; i <= 3; i++) {
+        c.worlds[i].suspended_ns += (uint64_t)TTL_MS * 1000000;
+    }
+    assert_true(vxc_fsm_expiry_is_behind(c.worlds[primary(&c)].fsm));
+    drain_and_destroy(&c);
+}
+
+static void an_idle_cluster_removes_marked_rows_across_a_failover(void **state)
+{
+    struct cluster c;
+    struct world *old = start_latest(&c);
+
+    (void)state;
+    stalled = old->store;
+    apply(&c, &(struct vxc_command){.op = VXC_OP_MAP_CLEAR, .name = vxc_slice_of_string("bulk")});
+    assert_in_range(vxc_fsm_reclaimable_rows(old->fsm), 1, ROWS - 1);
+    stalled = NULL;
+    crash(&c, primary(&c));
+    turns(&c, 10 * TURNS_S);
+    assert_false(vxc_fsm_has_reclaimable(c.worlds[primary(&c)].fsm));
+    drain_and_destroy(&c);
+}
+
+static void a_write_waits_for_the_quota_that_expired_entries_free(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start(&c, 1);
+    struct vxc_replica *replica = c.worlds[id].replica;
+
+    (void)state;
+    stalled = c.worlds[id].store;
+    turns(&c, 10);
+    replica->options.quota_bytes = vxc_fsm_quota_used(c.worlds[id].fsm);
+    assert_int_equal(vxc_replica_preview_write(replica, 100), VXC_WAIT_QUOTA);
+    assert_int_equal(vxc_replica_preview_write(replica, VXC_MIB), VXC_REJECT_QUOTA);
+    stalled = NULL;
+    drain_and_destroy(&c);
+}
+
 static void a_sustained_load_pays_for_its_removal(void **state)
 {
     enum { PER_TURN = 1500, TURNS = 40 };
@@ -223,6 +298,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(apply_does_not_wait_for_a_slow_commit),
         cmocka_unit_test(a_slow_follower_delays_the_removal_but_cannot_stop_it),
+        cmocka_unit_test(a_new_primary_is_ready_while_events_are_owed),
+        cmocka_unit_test(an_idle_cluster_removes_marked_rows_across_a_failover),
+        cmocka_unit_test(a_write_waits_for_the_quota_that_expired_entries_free),
         cmocka_unit_test(a_sustained_load_pays_for_its_removal),
         cmocka_unit_test(a_steady_load_in_bursts_needs_no_checkpoints),
         cmocka_unit_test(it_continues_while_a_commit_lacks_disk_space),

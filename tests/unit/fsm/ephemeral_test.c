@@ -198,9 +198,15 @@ static void no_read_sees_a_partial_result(void **state)
         vxc_table_end_turn(h->f.table);
         assert_int_equal(vxc_fsm_continue(h->f.fsm, NULL), 0);
     }
-    assert_true(pauses >= 10);
-    assert_in_range(vxc_fsm_work(h->f.fsm) - work_before, OBJECTS, 20 * KINDS * OBJECTS);
-    assert_int_equal(h->f.result.token, KINDS * OBJECTS);
+    if (fixture_format >= VXC_FORMAT_MARKS) {
+        assert_in_range(h->f.result.token, 1, OBJECTS);
+        assert_false(harness_ask(h, fixture_command(VXC_OP_COUNTER_LIST, NULL, NULL, NULL))->found);
+        fixture_reclaim(&h->f);
+    } else {
+        assert_true(pauses >= 10);
+        assert_in_range(vxc_fsm_work(h->f.fsm) - work_before, OBJECTS, 20 * KINDS * OBJECTS);
+        assert_int_equal(h->f.result.token, KINDS * OBJECTS);
+    }
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);
 }
 

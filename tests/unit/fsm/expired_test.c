@@ -49,23 +49,9 @@ static uint64_t backlog(struct harness *h)
     return vxc_fsm_expired_rows(h->f.fsm);
 }
 
-static void keep_runs(void *data, const struct vxc_command *command)
-{
-    assert_int_equal(vxc_buffer_append(data, command->value.data, command->value.size), 0);
-}
-
-/* With a single command. */
 static void remove_rows(struct harness *h, uint64_t rows)
 {
-    struct vxc_buffer runs = {0};
-
-    (void)backlog(h);
-    vxc_fsm_plan_reclaim(h->f.fsm, rows, &runs, keep_runs);
-    assert_int_equal(
-        harness_run(h, (struct vxc_command){.op = VXC_OP_EXPIRE, .value = vxc_buffer_slice(&runs)})
-            ->code,
-        0);
-    vxc_buffer_free(&runs);
+    (void)fixture_reclaim_some(&h->f, rows);
 }
 
 static void they_are_invisible_also_after_a_restart(void **state)
@@ -85,13 +71,22 @@ static void they_are_invisible_also_after_a_restart(void **state)
     }
 }
 
+static void keep_runs(void *data, const struct vxc_command *command)
+{
+    assert_int_equal(vxc_buffer_append(data, command->value.data, command->value.size), 0);
+}
+
 static void entries_and_commands_remove_a_limited_number(void **state)
 {
     struct harness *h = *state;
+    struct vxc_buffer runs = {0};
 
     fill(h, "m", VXC_EXPIRY_ROWS_PER_ENTRY + VXC_REAP_ROWS_PER_ENTRY + 1);
     fixture_pass_time(&h->f, TTL_MS);
-    remove_rows(h, VXC_REAP_ROWS_PER_ENTRY + 1);
+    vxc_fsm_plan_reclaim(h->f.fsm, backlog(h), &runs, keep_runs);
+    (void)harness_run(h,
+                      (struct vxc_command){.op = VXC_OP_EXPIRE, .value = vxc_buffer_slice(&runs)});
+    vxc_buffer_free(&runs);
     assert_int_equal(backlog(h), VXC_EXPIRY_ROWS_PER_ENTRY + 1);
     h->f.flags = 0;
     fixture_pass_time(&h->f, 0);
@@ -193,7 +188,8 @@ static void an_entry_exists_until_its_event(void **state)
         assert_false(ask(h, VXC_OP_MAP_GET, "00999")->found);
         assert_true(ask(h, VXC_OP_MAP_GET, "01000")->found);
         assert_slice_is(fixture_item(harness_ask(h, scan_of("m"))->value, 0), "01000");
-        assert_int_equal(backlog(h), VXC_REAP_ROWS_PER_ENTRY);
+        assert_int_equal(backlog(h),
+                         fixture_format >= VXC_FORMAT_MARKS ? ROWS : VXC_REAP_ROWS_PER_ENTRY);
         assert_int_equal(vxc_fsm_next_deadline_ms(h->f.fsm), h->f.stamp_ms);
         harness_restart(h);
     }
@@ -312,7 +308,7 @@ static void beyond_its_memory_the_count_continues_on_demand(void **state)
     fixture_pass_time(&h->f, TTL_MS);
     vxc_fsm_limit_work(h->f.fsm, 1000);
     assert_in_range(backlog(h), MAPS / 2, MAPS - 1);
-    assert_true(vxc_fsm_query_may_await_count(h->f.fsm, VXC_OP_MAP_LIST));
+    assert_true(vxc_fsm_query_awaits_count(h->f.fsm, &(struct vxc_command){.op = VXC_OP_MAP_LIST}));
     assert_int_equal(backlog(h), MAPS);
 }
 

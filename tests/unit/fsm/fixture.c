@@ -117,6 +117,7 @@ void fixture_open(struct fixture *f)
     assert_non_null(mkdtemp(f->folder));
     open_state(f);
     f->fsm->format = (uint8_t)fixture_format; /* an empty state needs no migration */
+    f->fsm->flagged_id = fixture_format >= VXC_FORMAT_MARKS ? 0 : f->fsm->flagged_id;
 }
 
 static int remove_one(const char *path, const struct stat *info, int type, struct FTW *ftw)
@@ -243,4 +244,42 @@ struct vxc_slice fixture_item(struct vxc_slice list, uint32_t index)
         assert_int_equal(vxc_list_next(&rest, &item), 0);
     }
     return item;
+}
+
+static void keep_command(void *data, const struct vxc_command *command)
+{
+    struct vxc_buffer *list = data;
+    const size_t start = list->size;
+
+    assert_int_equal(vxc_buffer_put_u32(list, 0), 0);
+    assert_int_equal(vxc_command_encode(command, list), 0);
+    vxc_store_u32(list->data + start, (uint32_t)(list->size - start - 4));
+}
+
+bool fixture_reclaim_some(struct fixture *f, uint64_t rows)
+{
+    struct vxc_buffer list = {0};
+    struct vxc_command command;
+    struct vxc_slice rest, item;
+
+    while (vxc_fsm_count_reclaimable(f->fsm)) {
+    }
+    vxc_fsm_plan_reclaim(f->fsm, rows, &list, keep_command);
+    for (rest = vxc_buffer_slice(&list); vxc_list_next(&rest, &item) == 0;) {
+        assert_int_equal(vxc_command_decode(item, &command), 0);
+        assert_int_equal(fixture_run(f, &command)->code, 0);
+        while (vxc_fsm_is_paused(f->fsm)) {
+            assert_int_equal(vxc_fsm_continue(f->fsm, NULL), 0);
+        }
+    }
+    const bool has_planned = list.size != 0;
+
+    vxc_buffer_free(&list);
+    return has_planned;
+}
+
+void fixture_reclaim(struct fixture *f)
+{
+    while (fixture_reclaim_some(f, VXC_REAP_ROWS_PER_ENTRY)) {
+    }
 }

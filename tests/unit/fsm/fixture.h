@@ -68,6 +68,10 @@ const struct vxc_result *fixture_run(struct fixture *f, const struct vxc_command
 const struct vxc_result *fixture_ask(struct fixture *f, const struct vxc_command *query);
 /* Applies an empty entry, stamped so much later. */
 void fixture_pass_time(struct fixture *f, uint64_t ms);
+/* Applies what a primary would propose for so many expired and marked rows. False: nothing. */
+bool fixture_reclaim_some(struct fixture *f, uint64_t rows);
+/* The same until nothing is due. */
+void fixture_reclaim(struct fixture *f);
 void fixture_forget_events(struct fixture *f);
 
 /* Shorthand: strings for names, keys and values; NULL = not given. */

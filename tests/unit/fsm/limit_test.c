@@ -172,6 +172,9 @@ static void deadlines_of_cleared_maps_do_not_accumulate(void **state)
         assert_int_equal(
             run(h, 0, i % 2 == 0 ? VXC_OP_MAP_CLEAR : VXC_OP_MAP_DESTROY, "cleared", NULL, NULL),
             0);
+        if (fixture_format >= VXC_FORMAT_MARKS && i % 100 == 0) {
+            fixture_reclaim(&h->f);
+        }
         assert_in_range(h->f.fsm->deadline_count, 1, 256);
     }
     fixture_pass_time(&h->f, 1000000);

@@ -516,6 +516,7 @@ static void a_queue_is_long_but_bounded(void **state)
     harness_restart(h);
     harness_forget(h);
     assert_true(expire_session(h, waiter)->found);
+    fixture_reclaim(&h->f);
     assert_int_equal(info(h, "l")->number, 1);
     assert_int_equal(count_rows(h, VXC_DB_DEADLINES, ""), 0);
     assert_true(release(h, holder, "l", 0)->found);

@@ -352,7 +352,7 @@ struct session *model_find_session(const struct model *m, uint64_t id)
     return NULL;
 }
 
-static struct reply *find_reply(struct session *session, uint64_t sequence)
+struct reply *model_find_reply(struct session *session, uint64_t sequence)
 {
     for (unsigned i = 0; i < session->reply_count; i++) {
         if (session->replies[i].sequence == sequence) {
@@ -372,197 +372,13 @@ unsigned model_session_count(const struct model *m)
     return m->session_count;
 }
 
-/* ---- locks ---- */
-
-struct lock *model_find_lock(struct model *m, uint64_t space, struct vxc_slice name)
-{
-    for (unsigned i = 0; i < m->lock_count; i++) {
-        if (m->locks[i].space == space && vxc_slice_equal(m->locks[i].name, name)) {
-            return &m->locks[i];
-        }
-    }
-    return NULL;
-}
-
-uint64_t model_token(struct model *m, uint64_t space, struct vxc_slice name)
-{
-    const struct lock *lock = model_find_lock(m, space, name);
-
-    return lock != NULL ? lock->token : 0;
-}
-
-static void settle_lock(struct model *m, struct lock *lock)
-{
-    if (lock->holder == 0 && lock->waiter_count == 0 && !lock->created) {
-        *lock = m->locks[--m->lock_count];
-    }
-}
-
-static struct waiter take_waiter(struct lock *lock, unsigned position)
-{
-    struct waiter waiter = lock->waiters[position];
-
-    lock->waiter_count--;
-    memmove(&lock->waiters[position], &lock->waiters[position + 1],
-            (lock->waiter_count - position) * sizeof waiter);
-    return waiter;
-}
-
-/* The outcome of waiting replaces the cached reply of the acquire. */
-static void tell_waiter(struct model *m, const struct waiter *waiter, struct vxc_result outcome)
-{
-    struct session *session = model_find_session(m, waiter->session);
-    struct reply *reply =
-        session == NULL || waiter->sequence == 0 ? NULL : find_reply(session, waiter->sequence);
-
-    if (reply != NULL) {
-        outcome.index = m->index;
-        reply->result = outcome;
-    }
-}
-
-static void hold(struct model *m, struct lock *lock, uint64_t session, uint64_t ticket)
-{
-    lock->holder = session;
-    lock->ticket = ticket;
-    lock->token = m->next_token++;
-}
-
-static void release(struct model *m, struct lock *lock)
-{
-    lock->holder = lock->token = lock->ticket = 0;
-    while (lock->holder == 0 && lock->waiter_count > 0) {
-        struct waiter waiter = take_waiter(lock, 0);
-        if (waiter.session != m->ending) {
-            hold(m, lock, waiter.session, waiter.ticket);
-            tell_waiter(m, &waiter, (struct vxc_result){.found = true, .token = lock->token});
-        }
-    }
-    settle_lock(m, lock);
-}
-
-static void acquire(struct model *m, const struct vxc_command *c, struct lock *lock,
-                    struct model_result *out)
-{
-    uint64_t ticket = c->b != 0 ? c->b : c->sequence;
-
-    if (c->a < -1) {
-        out->result.code = VXC_EINVAL;
-        return;
-    }
-    if (lock != NULL && lock->holder != 0 && c->a == 0) {
-        return;
-    }
-    if (lock == NULL) {
-        vxc_check(m->lock_count < SESSIONS_MAX);
-        lock = &m->locks[m->lock_count++];
-        *lock = (struct lock){.space = c->namespace_id, .name = model_intern(m, c->name)};
-    }
-    if (lock->holder != 0) {
-        vxc_check(lock->waiter_count < WAITERS_MAX);
-        lock->waiters[lock->waiter_count++] = (struct waiter){
-            c->session, ticket, c->sequence, c->a < 0 ? UINT64_MAX : m->stamp_ms + (uint64_t)c->a};
-        out->result.number = lock->waiter_count;
-        return;
-    }
-    hold(m, lock, c->session, ticket);
-    out->result.found = true;
-    out->result.token = lock->token;
-}
-
-static void cancel(struct model *m, const struct vxc_command *c, struct lock *lock,
-                   struct model_result *out)
-{
-    if (lock != NULL && lock->holder == c->session && lock->ticket == c->b) {
-        release(m, lock);
-        out->result.found = true;
-        out->result.number = 1;
-        return;
-    }
-    for (unsigned i = 0; lock != NULL && i < lock->waiter_count; i++) {
-        if (lock->waiters[i].session == c->session && lock->waiters[i].ticket == c->b) {
-            struct waiter waiter = take_waiter(lock, i);
-            tell_waiter(m, &waiter, (struct vxc_result){.code = VXC_ECANCELED});
-            settle_lock(m, lock);
-            out->result.found = true;
-            return;
-        }
-    }
-}
-
-void model_apply_lock(struct model *m, const struct vxc_command *c, struct model_result *out)
-{
-    struct lock *lock = model_find_lock(m, c->namespace_id, c->name);
-
-    out->result.found = lock != NULL;
-    switch (c->op) {
-    case VXC_OP_LOCK_CREATE:
-        if (lock == NULL) {
-            vxc_check(m->lock_count < SESSIONS_MAX);
-            lock = &m->locks[m->lock_count++];
-            *lock = (struct lock){.space = c->namespace_id, .name = model_intern(m, c->name)};
-        }
-        lock->created = true;
-        return;
-    case VXC_OP_LOCK_DESTROY:
-        if (lock != NULL && (lock->holder != 0 || lock->waiter_count != 0)) {
-            out->result = (struct vxc_result){.code = VXC_EBUSY};
-        } else if (lock != NULL) {
-            lock->created = false;
-            settle_lock(m, lock);
-        }
-        return;
-    default:
-        break;
-    }
-    out->result.found = false;
-    if (model_find_session(m, c->session) == NULL) {
-        out->result.code = VXC_ESESSION;
-    } else if (c->op == VXC_OP_LOCK_ACQUIRE) {
-        acquire(m, c, lock, out);
-    } else if (c->op == VXC_OP_LOCK_CANCEL) {
-        cancel(m, c, lock, out);
-    } else if (lock != NULL && lock->holder == c->session && (c->b == 0 || c->b == lock->token)) {
-        out->result.found = true;
-        out->result.token = lock->token;
-        release(m, lock);
-    }
-}
-
 /* ---- the end of a session ---- */
-
-/* The lock next in (namespace, name) order that the session holds. */
-static struct lock *first_held(struct model *m, uint64_t session)
-{
-    struct lock *first = NULL;
-
-    for (unsigned i = 0; i < m->lock_count; i++) {
-        struct lock *lock = &m->locks[i];
-        if (lock->holder == session &&
-            (first == NULL || lock->space < first->space ||
-             (lock->space == first->space && vxc_slice_compare(lock->name, first->name) < 0))) {
-            first = lock;
-        }
-    }
-    return first;
-}
 
 static void end_session(struct model *m, struct session *session)
 {
-    struct lock *lock;
-
     m->ending = session->id;
     model_drop_registrations_of(m, session->id);
-    while ((lock = first_held(m, session->id)) != NULL) {
-        release(m, lock);
-    }
-    for (unsigned i = m->lock_count; i-- > 0;) {
-        for (unsigned w = m->locks[i].waiter_count; w-- > 0;) {
-            if (m->locks[i].waiters[w].session == session->id) {
-                (void)take_waiter(&m->locks[i], w);
-            }
-        }
-    }
+    model_drop_locks_of(m, session->id);
     m->ending = 0;
     for (unsigned i = 0; i < m->session_count; i++) {
         if (m->sessions[i] == session) {
@@ -689,7 +505,7 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
             break;
         }
         if (c->flags == VXC_COMMAND_WITHDRAW ||
-            (c->flags == VXC_COMMAND_SPARE_HOLDER && first_held(m, session->id) != NULL)) {
+            (c->flags == VXC_COMMAND_SPARE_HOLDER && model_first_held(m, session->id) != NULL)) {
             model_drop_registrations_of(m, session->id);
         } else {
             out->result.found = true;
@@ -730,7 +546,8 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
     case VXC_OP_FAILOVER:
         fail_over(m, real, out);
         break;
-    case VXC_OP_EXPIRE: /* the model removes entries at their deadline, so it changes nothing */
+    case VXC_OP_EXPIRE: /* the model removes everything at once, so these change nothing */
+    case VXC_OP_RECLAIM:
         break;
     case VXC_OP_UPGRADE:
     case VXC_OP_SITE_SET:
@@ -747,7 +564,9 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
             model_say_value(out, real->value);
         }
         if (c->op == VXC_OP_NODE_JOIN && real->token != 0) { /* it was the first node */
-            out->result.token = destroy_ephemeral(m, c);
+            const uint64_t destroyed = destroy_ephemeral(m, c);
+
+            out->result.token = m->follows_grants ? real->token : destroyed;
         }
         break;
     default:
@@ -847,7 +666,7 @@ static int pass_gate(struct model *m, const struct vxc_command *c, const struct 
         out->result.code = VXC_ESESSION;
     } else if (c->sequence != 0) {
         raise_floor(session, c->floor);
-        reply = find_reply(session, c->sequence);
+        reply = model_find_reply(session, c->sequence);
         if (c->sequence <= session->floor) {
             out->result = result_below_floor(m, c, real->number);
             return 1;
@@ -881,6 +700,7 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
         out->result.code = VXC_ENOTHELD;
     } else if (passed == 0) {
         carry_out(m, c, real, out);
+        model_settle_marks(m, c, real, out);
     }
     if (!out->result.replayed) {
         out->result.index = m->index;
@@ -904,12 +724,5 @@ void model_begin_entry(struct model *m, uint64_t index, uint64_t stamp_ms, bool 
             drop_item(m, &m->items[i]);
         }
     }
-    for (unsigned i = 0; i < m->lock_count; i++) {
-        for (unsigned w = m->locks[i].waiter_count; w-- > 0;) {
-            if (m->locks[i].waiters[w].due_ms <= stamp_ms) {
-                struct waiter waiter = take_waiter(&m->locks[i], w);
-                tell_waiter(m, &waiter, (struct vxc_result){.code = VXC_ETIMEOUT});
-            }
-        }
-    }
+    model_expire_waits(m);
 }

@@ -86,6 +86,9 @@ struct model {
     unsigned user_count;
     uint64_t syncs[SYNCS_MAX];
     unsigned sync_count;
+    bool follows_grants;
+    struct waiter grants[SESSIONS_MAX]; /* of locks that the current command has yet to release */
+    unsigned grant_count;
     uint64_t ending; /* session whose end is being carried out */
 };
 
@@ -109,18 +112,25 @@ bool model_in_object(const struct item *item, uint16_t kind, const struct vxc_co
 struct item *model_find_item(struct model *m, uint16_t kind, const struct vxc_command *c);
 struct lock *model_find_lock(struct model *m, uint64_t space, struct vxc_slice name);
 struct session *model_find_session(const struct model *m, uint64_t id);
+struct reply *model_find_reply(struct session *session, uint64_t sequence);
 int64_t model_registrations_of(const struct model *m, const struct vxc_command *c);
 /* A copy that lives as long as the model. */
 struct vxc_slice model_intern(struct model *m, struct vxc_slice bytes);
 /* Takes the next command off a nested list. */
 bool model_nested_next(struct vxc_slice *rest, uint64_t space, struct vxc_command *c);
 
-/* ---- commands (model.c, model_registration.c, model_cluster.c) ---- */
+/* ---- commands (model.c, model_lock.c, model_registration.c, model_cluster.c) ---- */
 
 bool model_has_bad_ttl(const struct vxc_command *c);
 /* False when it is none of maps, sets, multimaps and counters. */
 bool model_apply_data(struct model *m, const struct vxc_command *c, struct model_result *out);
 void model_apply_lock(struct model *m, const struct vxc_command *c, struct model_result *out);
+struct lock *model_first_held(struct model *m, uint64_t session);
+void model_drop_locks_of(struct model *m, uint64_t session);
+void model_expire_waits(struct model *m);
+/* After each command: its remaining grants, and what marked rows add to its result. */
+void model_settle_marks(struct model *m, const struct vxc_command *c, const struct vxc_result *real,
+                        struct model_result *out);
 void model_apply_registration(struct model *m, const struct vxc_command *c,
                               struct model_result *out);
 void model_apply_resync(struct model *m, const struct vxc_command *c, struct model_result *out);

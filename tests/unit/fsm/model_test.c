@@ -5,7 +5,7 @@
  * own and keeps next to no rows in memory. All are dropped at random moments without warning — the
  * second also in the middle of an entry — and replay the log from what LMDB holds. All must answer
  * every command alike, also when it is sent again, and have equal digests at every index at which
- * more than one of them commits.
+ * more than one of them commits. With an even seed, they mark all but the smallest removals.
  *
  * VXC_TEST_SEED and VXC_MODEL_STEPS in the environment replay or lengthen a run. */
 #include <ftw.h>
@@ -61,8 +61,15 @@ struct node {
     struct vxc_fsm *fsm;
     /* of the last entry: list of encoded results, replayed u8 before each */
     struct vxc_buffer answers;
+    uint32_t answer_count;
     uint64_t event_hash; /* of the events of the last entry */
     uint32_t event_count;
+    bool marks;               /* it marks even the smallest removals */
+    struct vxc_buffer grants; /* struct grant, of the last entry */
+};
+
+struct grant {
+    uint64_t position, session, ticket;
 };
 
 static void hash_bytes(uint64_t *hash, const void *data, size_t size)
@@ -95,7 +102,13 @@ static void on_received(void *data, const struct received_event *event)
 
 static void on_event(void *data, const struct vxc_event *event)
 {
-    recipients_each(((struct node *)data)->fsm, event, data, on_received);
+    struct node *node = data;
+    const struct grant grant = {node->answer_count, event->session, event->ticket};
+
+    if (event->type == VXC_EVENT_LOCK_GRANTED) {
+        assert_int_equal(vxc_buffer_append(&node->grants, &grant, sizeof grant), 0);
+    }
+    recipients_each(node->fsm, event, data, on_received);
 }
 
 static void on_result(void *data, uint32_t position, const struct vxc_result *result)
@@ -103,7 +116,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     struct node *node = data;
     size_t start = node->answers.size;
 
-    (void)position;
+    node->answer_count = position + 1;
     assert_int_equal(vxc_buffer_put_u32(&node->answers, 0), 0);
     assert_int_equal(vxc_buffer_put_u8(&node->answers, result->replayed), 0);
     assert_int_equal(vxc_result_encode(result, &node->answers), 0);
@@ -124,6 +137,9 @@ static void node_open(struct node *node)
         fail_msg("%s", err.text);
     }
     vxc_fsm_set_hooks(node->fsm, &hooks);
+    if (node->marks) {
+        vxc_fsm_limit_removal(node->fsm, 1);
+    }
     vxc_fsm_limit_work(node->fsm,
                        node->clean_bytes == CLEAN_BYTES_SMALL); /* pauses at every step */
 }
@@ -187,6 +203,8 @@ static void node_apply(struct node *node, uint64_t index, struct vxc_slice entry
     struct vxc_error err = {0};
 
     vxc_buffer_clear(&node->answers);
+    vxc_buffer_clear(&node->grants);
+    node->answer_count = 0;
     node->event_hash = 0;
     node->event_count = 0;
     if (vxc_fsm_apply(node->fsm, index, 1, entry, index % 2 == 0, skip,
@@ -646,6 +664,18 @@ static void assert_same_answer(const struct world *w, const struct vxc_command *
     }
 }
 
+static void report_grants(struct world *w, uint32_t position)
+{
+    for (size_t at = 0; at < w->fast.grants.size; at += sizeof(struct grant)) {
+        struct grant grant;
+
+        memcpy(&grant, w->fast.grants.data + at, sizeof grant);
+        if (grant.position == position) {
+            model_note_grant(w->model, grant.session, grant.ticket);
+        }
+    }
+}
+
 /* The fast node's answers to the entry against the model's. */
 static void check_entry(struct world *w, struct vxc_slice entry)
 {
@@ -663,6 +693,7 @@ static void check_entry(struct world *w, struct vxc_slice entry)
         assert_int_equal(vxc_list_next(&answers, &answer), 0);
         assert_int_equal(vxc_result_decode(vxc_slice(answer.data + 1, answer.size - 1), &real), 0);
         real.replayed = answer.data[0] != 0;
+        report_grants(w, i);
         model_apply(w->model, &c, &real, &expected);
         assert_same_answer(w, &c, &real, &expected.result);
         assert_int_equal(real.index, expected.result.index);
@@ -701,6 +732,16 @@ static void ask_all_pages(struct world *w, struct node *node, struct vxc_command
     vxc_buffer_free(&cursor);
 }
 
+/* The bytes of a multimap include its marked values. */
+static void ignore_bytes(struct vxc_buffer *list)
+{
+    struct vxc_slice rest = vxc_slice(list->data + 4, list->size - 4), name, sizes;
+
+    while (vxc_list_next(&rest, &name) == 0 && vxc_list_next(&rest, &sizes) == 0) {
+        vxc_store_u64(list->data + (sizes.data - list->data) + 8, 0);
+    }
+}
+
 static void check_lists(struct world *w, struct node *node)
 {
     static const uint16_t ops[] = {VXC_OP_MAP_SCAN,     VXC_OP_SET_SCAN,    VXC_OP_MULTIMAP_SCAN,
@@ -723,6 +764,10 @@ static void check_lists(struct world *w, struct node *node)
     }
     ask_all_pages(w, node, &q, &real);
     model_query(w->model, &model_q, &expected);
+    if (q.op == VXC_OP_MULTIMAP_LIST && node->marks) {
+        ignore_bytes(&real);
+        ignore_bytes(&expected.value);
+    }
     assert_same_rows(vxc_buffer_slice(&real), expected.result.value, pairs ? 2 : 1);
     vxc_buffer_free(&real);
     vxc_buffer_free(&expected.value);
@@ -764,7 +809,9 @@ static void check_query(struct world *w, struct node *node)
     }
     vxc_fsm_query(node->fsm, &q, &real);
     model_query(w->model, &q, &expected);
-    if (q.op == VXC_OP_LOCK_INFO) {
+    if (q.op == VXC_OP_LOCK_INFO && node->marks && real.number > expected.result.number) {
+        real = expected.result; /* the waiters of marked sessions count until their removal */
+    } else if (q.op == VXC_OP_LOCK_INFO) {
         real.value = expected.result.value; /* records: tests of locks look at them */
     }
     assert_same_answer(w, &q, &real, &expected.result);
@@ -884,24 +931,32 @@ static void apply_alike(struct world *w, struct node *node, struct vxc_slice ent
     assert_true(w->fast.event_hash == node->event_hash);
 }
 
-static void add_expiry(void *data, const struct vxc_command *command)
+struct plan {
+    struct vxc_buffer *entry;
+    uint32_t count;
+};
+
+static void add_removal(void *data, const struct vxc_command *command)
 {
-    assert_int_equal(vxc_entry_add(data, command), 0);
+    struct plan *plan = data;
+
+    assert_int_equal(vxc_entry_add(plan->entry, command), 0);
+    plan->count++;
 }
 
-/* Lets expired rows accumulate, and sometimes removes a few. Returns the commands added. */
+/* Lets expired and marked rows accumulate, and sometimes removes a few. Returns the commands added. */
 static uint32_t defer_expiry(struct world *w, struct vxc_buffer *entry)
 {
-    const size_t size = entry->size;
+    struct plan plan = {.entry = entry};
 
     if (vxc_fsm_format(w->fast.fsm) >= VXC_FORMAT_EXPIRY && !one_in(w, 50)) {
         vxc_entry_set_flags(entry, VXC_ENTRY_DEFERS_EXPIRY);
     }
     if (one_in(w, 15)) {
         (void)vxc_fsm_count_reclaimable(w->fast.fsm);
-        vxc_fsm_plan_reclaim(w->fast.fsm, 1 + roll(w, 3), entry, add_expiry);
+        vxc_fsm_plan_reclaim(w->fast.fsm, 1 + roll(w, one_in(w, 3) ? 100 : 3), &plan, add_removal);
     }
-    return entry->size != size;
+    return plan.count;
 }
 
 static void step(struct world *w)
@@ -977,6 +1032,7 @@ static void remove_node(struct node *node)
 {
     node_drop(node);
     vxc_buffer_free(&node->answers);
+    vxc_buffer_free(&node->grants);
     assert_int_equal(nftw(node->folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
@@ -995,6 +1051,10 @@ static void run(uint64_t seed, uint64_t steps)
     w->digests = calloc(steps + 1, sizeof *w->digests);
     assert_non_null(w->digests);
     w->model = model_create();
+    w->fast.marks = w->each.marks = w->small.marks = seed % 2 == 0;
+    if (w->fast.marks) {
+        model_follow_grants(w->model);
+    }
     make_node(w, &w->fast, CLEAN_BYTES);
     make_node(w, &w->each, CLEAN_BYTES);
     make_node(w, &w->small, CLEAN_BYTES_SMALL);

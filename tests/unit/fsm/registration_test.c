@@ -328,7 +328,7 @@ static void list_pages_through_addresses(void **state)
     assert_int_equal(seen, 10);
 }
 
-static void a_session_with_100000_addresses_ends_in_one_command(void **state)
+static void a_session_with_100000_addresses_ends_completely(void **state)
 {
     enum { ADDRESSES = 100000 };
     struct harness *h = *state;
@@ -343,6 +343,7 @@ static void a_session_with_100000_addresses_ends_in_one_command(void **state)
     (void)watch(h, open_session(h, "w"), VXC_WATCH_REGISTRATIONS, NULL, NULL);
     (void)clock_gettime(CLOCK_MONOTONIC, &begin);
     (void)expire_session(h, session);
+    fixture_reclaim(&h->f);
     (void)clock_gettime(CLOCK_MONOTONIC, &end);
     print_message("%d addresses given up in %ld ms\n", ADDRESSES,
                   (end.tv_sec - begin.tv_sec) * 1000 + (end.tv_nsec - begin.tv_nsec) / 1000000);
@@ -368,7 +369,7 @@ int main(void)
         test(the_list_of_an_address_is_bounded),
         test(addresses_up_to_64_kib_of_any_bytes),
         test(list_pages_through_addresses),
-        test(a_session_with_100000_addresses_ends_in_one_command),
+        test(a_session_with_100000_addresses_ends_completely),
     };
 
     return fixture_run_in_all_formats(tests);

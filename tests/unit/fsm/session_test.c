@@ -428,7 +428,7 @@ static void closing_is_answered_and_told(void **state)
     assert_int_equal(harness_run(h, close)->code, VXC_ESESSION);
 }
 
-static void a_session_with_100000_locks_ends_in_one_command(void **state)
+static void a_session_with_100000_locks_ends_completely(void **state)
 {
     enum { LOCKS = 100000 };
     struct harness *h = *state;
@@ -447,6 +447,7 @@ static void a_session_with_100000_locks_ends_in_one_command(void **state)
     fixture_commit(&h->f);
     start = now_ns();
     assert_true(expire_session(h, session)->found);
+    fixture_reclaim(&h->f);
     print_message("%d locks given up in %.0f ms\n", LOCKS, (double)(now_ns() - start) / 1e6);
     assert_int_equal(h->f.fsm->stats.locks, LOCKS / 1000);
     assert_int_equal(h->f.fsm->stats.locks_held, LOCKS / 1000);
@@ -634,7 +635,7 @@ int main(void)
         test(expiring_twice_or_closing_the_dead_is_harmless),
         test(a_guard_spares_a_session_heard_since),
         test(closing_is_answered_and_told),
-        test(a_session_with_100000_locks_ends_in_one_command),
+        test(a_session_with_100000_locks_ends_completely),
         test(list_pages_through_all_by_id),
         test(get_shows_a_session_without_its_secret),
         test(every_row_can_be_described),

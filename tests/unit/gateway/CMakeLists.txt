@@ -3,7 +3,7 @@ vxc_test(gateway route LINK vxc_gateway)
 set(PUPPET)
 foreach(function propose read is_primary is_ready status members add_standby promote remove transfer
         checkpoint ask_commit prepares_successor successor epoch lag_ms write_must_wait
-        queue_space queue_bytes await_queue withheld_round)
+        queue_space queue_bytes await_queue withheld_round advances overdue_ms)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
 vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c

@@ -221,24 +221,20 @@ static void a_put_after_the_deadline_follows_the_expiry(void **state)
 }
 
 /* Reads still return such an entry, and it gets no expiry event. */
-static void an_entry_whose_expiry_is_delayed_still_exists(void **state)
+static void a_write_to_an_entry_whose_expiry_is_delayed_follows_its_event(void **state)
 {
     struct world *w = *state;
     struct watcher old;
 
-    for (unsigned i = 0; i < VXC_EXPIRY_SCAN_ROWS_PER_ENTRY; i++) {
-        struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "other", NULL, "v");
-
-        put.key = vxc_slice(&i, sizeof i);
-        put.a = 10000;
-        run(w, put);
-    }
     change(w, VXC_OP_MAP_PUT, "a", NULL, 20000);
     watch(w, &old, VXC_DETAIL_OLD_VALUE);
     w->state.stamp_ms += 30000;
+    w->state.flags = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
     change(w, VXC_OP_MAP_PUT, "b", NULL, 0);
+    w->state.flags = 0;
     fixture_pass_time(&w->state, 1);
-    expect(&old, VXC_EVENT_PUT, "a", "b");
+    expect(&old, VXC_EVENT_EXPIRE, "a", NULL);
+    expect(&old, VXC_EVENT_PUT, NULL, "b");
     client_expect_nothing(&old.client);
     client_close(&old.client);
 }
@@ -429,7 +425,7 @@ int main(void)
         test(every_write_reports_the_previous_state),
         test(legacy_requests_and_lists_report_it_too),
         test(a_put_after_the_deadline_follows_the_expiry),
-        test(an_entry_whose_expiry_is_delayed_still_exists),
+        test(a_write_to_an_entry_whose_expiry_is_delayed_follows_its_event),
         test(a_new_primary_replays_each_watch_in_its_form),
         test(the_detail_of_a_watch_survives_a_restart),
         test(an_old_value_is_kept_only_while_a_watch_of_its_key_asks),

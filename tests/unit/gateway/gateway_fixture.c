@@ -35,6 +35,8 @@ __typeof__(vxc_replica_queue_bytes) __wrap_vxc_replica_queue_bytes;
 __typeof__(vxc_replica_await_queue) __wrap_vxc_replica_await_queue;
 uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_withheld_round(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r);
+bool __wrap_vxc_replica_advances(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
 void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
@@ -137,6 +139,16 @@ uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r)
 uint64_t __wrap_vxc_replica_withheld_round(const struct vxc_replica *r)
 {
     return r->withheld_round;
+}
+
+uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r)
+{
+    return r->overdue_ms;
+}
+
+bool __wrap_vxc_replica_advances(const struct vxc_replica *r)
+{
+    return r->primary && r->ready && !r->cannot_store;
 }
 
 static int change(struct vxc_replica *r, uint64_t id, uint64_t *called,

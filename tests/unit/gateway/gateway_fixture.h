@@ -25,6 +25,8 @@ struct vxc_replica {
     uint64_t round;      /* 0 = alone: reads need none */
     uint32_t spacing_ms; /* of the last request for a round */
     uint64_t withheld_round;
+    uint64_t overdue_ms;
+    bool cannot_store;
     uint64_t lag_ms;
     int read_code, propose_code;
     struct puppet_proposal {

@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "fsm/expiry.h"
+#include "fsm/limit.h"
 #include "fsm/reclaim.h"
 
 #include <setjmp.h>
@@ -271,7 +272,10 @@ static void a_size_between_writes_waits_for_the_count_of_expired_rows(void **sta
 
     put.a = 1000;
     w->state.flags = VXC_ENTRY_DEFERS_EXPIRY;
-    (void)fixture_run(&w->state, &put);
+    for (unsigned i = 0; i < 100; i++) { /* a small map needs no count */
+        put.key = vxc_slice(&i, sizeof i);
+        (void)fixture_run(&w->state, &put);
+    }
     fixture_pass_time(&w->state, 1000);
     m.map_size.map = text("m");
     queue_add(&c, ROWS);
@@ -322,11 +326,114 @@ static void a_scan_reaches_its_first_row_over_several_turns(void **state)
     client_close(&c);
 }
 
+/* Entries of the map "m" have expired before this primary's term, and their events are owed. */
+static void owe_events(struct world *w)
+{
+    struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
+    struct vxc_command watch = {.op = VXC_OP_WATCH_ADD, .name = text("m"), .a = VXC_WATCH_MAP};
+
+    watch.session = w->state.fsm->next_id;
+    (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_SESSION_OPEN,
+                                                       .value = text("0123456789abcdef"),
+                                                       .a = 20000});
+    put.a = 1000;
+    (void)fixture_run(&w->state, &put);
+    (void)fixture_run(&w->state, &watch);
+    w->state.flags = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
+    fixture_pass_time(&w->state, 1000);
+    w->replica.overdue_ms = w->state.stamp_ms;
+}
+
+static void send_get(struct client *c, const char *map)
+{
+    struct vxc_message m = message_of(VXC_KIND_MAP_GET);
+
+    m.map_get.map = text(map);
+    m.map_get.key = text("k");
+    (void)client_send(c, &m);
+}
+
+static bool has_found(struct world *w, struct client *c)
+{
+    struct vxc_message m;
+
+    world_settle(w);
+    world_settle(w);
+    client_expect(c, c->request_id, VXC_KIND_VALUE_REPLY, &m);
+    return m.value_reply.value.present;
+}
+
+static void a_new_primary_holds_only_the_reads_of_overdue_entries(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    client_open(w, &c);
+    owe_events(w);
+    send_get(&c, "other");
+    assert_false(has_found(w, &c));
+    send_get(&c, "m");
+    assert_int_not_equal(vxc_gateway_end_turn(w->gateway), 0); /* it does not poll */
+    client_expect_nothing(&c);
+    w->state.flags = 0;
+    fixture_pass_time(&w->state, 0);
+    assert_false(has_found(w, &c));
+    client_close(&c);
+}
+
+static void a_primary_that_cannot_log_the_expiry_serves_the_entry(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    client_open(w, &c);
+    owe_events(w);
+    send_get(&c, "m");
+    w->replica.cannot_store = true;
+    assert_true(has_found(w, &c));
+    client_close(&c);
+}
+
+static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
+{
+    struct world *w = *state;
+    struct vxc_command put = fixture_command(VXC_OP_MULTIMAP_PUT, "mm", "k", NULL);
+    struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
+    struct client c;
+
+    vxc_fsm_limit_removal(w->state.fsm, 1);
+    client_open(w, &c);
+    for (unsigned i = 0; i < 100; i++) {
+        const unsigned value[1000] = {i};
+
+        put.value = vxc_slice(value, sizeof value);
+        (void)fixture_run(&w->state, &put);
+    }
+    (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_LIMIT_SET,
+                                                       .a = VXC_RESOURCE_NAMESPACE_BYTES,
+                                                       .b = 100000});
+    put.op = VXC_OP_MULTIMAP_REMOVE_KEY;
+    (void)fixture_run(&w->state, &put);
+    m.map_put.map = m.map_put.key = m.map_put.value = text("m");
+    (void)client_send(&c, &m);
+    world_commit(w);
+    client_expect_nothing(&c);
+    fixture_reclaim(&w->state);
+    world_settle(w);
+    world_settle(w);
+    world_commit(w);
+    client_expect(&c, c.request_id, vxc_message_schema(VXC_KIND_MAP_PUT)->reply, &m);
+    client_close(&c);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        test(a_new_primary_holds_only_the_reads_of_overdue_entries),
+        test(a_primary_that_cannot_log_the_expiry_serves_the_entry),
+        test(a_write_waits_while_marked_rows_fill_its_namespace),
         test(large_reads_are_spread_over_turns),
         test(a_light_reader_is_not_starved_between_heavy_ones),
         test(a_write_waits_behind_large_reads),
