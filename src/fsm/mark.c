@@ -42,6 +42,7 @@ static bool is_subject(enum vxc_mark_kind kind, size_t size)
         return size > VXC_ROW_ELEMENT_KEY_MIN;
     case VXC_MARK_SESSIONS:
     case VXC_MARK_REGISTRATIONS:
+    case VXC_MARK_EVENTS:
         return size == ID_SIZE;
     case VXC_MARK_DEADLINES:
         return size == 0;
@@ -289,8 +290,8 @@ bool vxc_mark_next_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_da
 
 int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
 {
-    static const char *const kinds[VXC_MARK_KINDS_END] = {NULL,       "names",         "values",
-                                                          "sessions", "registrations", "deadlines"};
+    static const char *const kinds[VXC_MARK_KINDS_END] = {
+        NULL, "names", "values", "sessions", "registrations", "deadlines", "events"};
     struct vxc_mark mark;
 
     if (!row_decode(key, body, &mark)) {

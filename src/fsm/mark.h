@@ -10,6 +10,7 @@
  *   SESSIONS       session, or 0 for all older    the sessions, with all that they own
  *   REGISTRATIONS  session                        its registrations
  *   DEADLINES      none                           deadlines of maps that were cleared or destroyed
+ *   EVENTS         namespace                      its retained events, after its last watch has gone
  *
  * All marks are resident, and a flush writes the changed ones back. */
 #ifndef VXC_FSM_MARK_H
@@ -29,6 +30,7 @@ enum vxc_mark_kind {
     VXC_MARK_SESSIONS = 3,
     VXC_MARK_REGISTRATIONS = 4,
     VXC_MARK_DEADLINES = 5,
+    VXC_MARK_EVENTS = 6,
     VXC_MARK_KINDS_END
 };
 
@@ -121,6 +123,7 @@ vxc_mark_step_cb vxc_values_reclaim;
 vxc_mark_step_cb vxc_sessions_reclaim;
 vxc_mark_step_cb vxc_registrations_reclaim;
 vxc_mark_step_cb vxc_deadlines_reclaim;
+vxc_mark_step_cb vxc_events_reclaim;
 
 /* ---- reclaim.c ---- */
 

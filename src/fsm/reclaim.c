@@ -24,6 +24,7 @@ bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
         [VXC_MARK_SESSIONS] = vxc_sessions_reclaim,
         [VXC_MARK_REGISTRATIONS] = vxc_registrations_reclaim,
         [VXC_MARK_DEADLINES] = vxc_deadlines_reclaim,
+        [VXC_MARK_EVENTS] = vxc_events_reclaim,
     };
     uint64_t examined = 0;
     const bool is_done = steps[mark->kind](fsm, mark, &examined);
@@ -189,7 +190,7 @@ bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, ui
         return false;
     }
     for (; mark != NULL; mark = mark->by_key.next) {
-        if (mark->kind != VXC_MARK_DEADLINES &&
+        if (mark->kind != VXC_MARK_DEADLINES && mark->kind != VXC_MARK_EVENTS &&
             (mark->namespace_id == namespace_id || mark->namespace_id == VXC_MARK_ALL_NAMESPACES)) {
             return true;
         }

@@ -81,20 +81,28 @@ static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_e
     return rv;
 }
 
-/* The new cluster must not inherit locks or nodes, even for a moment. Other marks can wait. */
+static bool is_of_sessions(const struct vxc_mark *mark)
+{
+    return mark->kind == VXC_MARK_SESSIONS || mark->kind == VXC_MARK_REGISTRATIONS ||
+           mark->kind == VXC_MARK_EVENTS;
+}
+
+/* The new cluster must not inherit locks, nodes or events, even for a moment. Other marks can wait.
+ * A step may append a mark. */
 static int reclaim_sessions(struct restore *r, struct vxc_error *err)
 {
+    struct vxc_mark *kept = NULL;
     struct vxc_mark *mark = r->fsm->marks->by_key;
     uint64_t items = 0;
     int rv = 0;
 
     while (rv == 0 && mark != NULL) {
-        struct vxc_mark *next = mark->by_key.next;
-
-        if ((mark->kind != VXC_MARK_SESSIONS && mark->kind != VXC_MARK_REGISTRATIONS) ||
-            vxc_mark_step(r->fsm, mark, &items)) {
-            mark = next;
+        if (is_of_sessions(mark)) {
+            (void)vxc_mark_step(r->fsm, mark, &items);
+        } else {
+            kept = mark;
         }
+        mark = kept != NULL ? kept->by_key.next : r->fsm->marks->by_key;
         rv = check(r, err);
         rv = rv != 0 ? rv : commit_some(r, err);
     }

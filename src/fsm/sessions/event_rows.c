@@ -2,8 +2,11 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/planted.h"
 #include "fsm/describe.h"
 #include "fsm/hash.h"
+#include "fsm/mark.h"
 #include "fsm/memory.h"
 #include "fsm/sessions/node_list.h"
 
@@ -206,6 +209,49 @@ static void space_free(struct vxc_event_rows *rows, struct vxc_event_space *spac
     vxc_free(space);
 }
 
+/* ---- marks: `id` and `version` are the index and ordinal of the last event that one covers ---- */
+
+static bool is_marked(const struct vxc_fsm *fsm, struct vxc_slice key)
+{
+    const struct vxc_mark *mark = key.size == EVENT_KEY_SIZE
+                                      ? vxc_mark_find(fsm, VXC_MARK_EVENTS, vxc_slice(key.data, 8))
+                                      : NULL;
+
+    return mark != NULL &&
+           !vxc_event_is_before((struct vxc_event_place){mark->id, (uint32_t)mark->version},
+                                (struct vxc_event_place){vxc_load_be64(key.data + 8),
+                                                         (uint32_t)vxc_load_be64(key.data + 16)});
+}
+
+static void mark_all(struct vxc_fsm *fsm, struct vxc_event_space *space, struct vxc_slice key)
+{
+    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_EVENTS, key, space->namespace_id);
+    struct vxc_buffer body = {0};
+
+    mark->id = place_at(space, space->count - 1)->index;
+    mark->version = place_at(space, space->count - 1)->ordinal;
+    mark->rows += space->count;
+    space_flush(fsm, space, &body); /* members differ in what they have written so far */
+    vxc_buffer_free(&body);
+}
+
+bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+{
+    VXC_UNINITIALIZED struct vxc_mark_batch batch;
+    uint32_t removed = 0;
+
+    if (mark->cursor.size == 0) { /* the row of the namespace itself belongs to later events */
+        vxc_mark_set_cursor(fsm, mark, mark->subject);
+    }
+    (void)vxc_mark_next_batch(fsm, mark, VXC_DB_EVENTS, mark->subject, &batch);
+    while (removed < batch.count && is_marked(fsm, vxc_row_key_slice(&batch.keys[removed]))) {
+        vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&batch.keys[removed++]));
+    }
+    mark->rows -= vxc_min_u64(mark->rows, removed);
+    *items += removed;
+    return removed < VXC_MARK_STEP_ITEMS;
+}
+
 /* ---- birth and death ---- */
 
 static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_slice key,
@@ -243,7 +289,7 @@ int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct
     int rv = 0;
 
     while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
-        rv = load_row(fsm, rows, key, body);
+        rv = is_marked(fsm, key) ? 0 : load_row(fsm, rows, key, body);
     }
     vxc_table_scan_close(scan);
     return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt row in database events");
@@ -301,11 +347,16 @@ void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint6
     if (space == NULL) {
         return;
     }
+    const bool fits = VXC_PLANTED(events_dropped_at_once) || vxc_removal_fits(fsm, space->count);
+
+    space_key(&key, namespace_id);
+    if (!fits) {
+        mark_all(fsm, space, vxc_row_key_slice(&key));
+    }
     if (space->dropped_index != 0) {
-        space_key(&key, namespace_id);
         vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
     }
-    while (space->count > 0) {
+    while (fits && space->count > 0) {
         delete_oldest(fsm, space);
     }
     space_free(rows, space);

@@ -373,6 +373,26 @@ static void a_marked_node_does_not_keep_the_next_from_being_first(void **state)
     assert_false(ask(h, VXC_OP_MAP_LIST, NULL, NULL)->found);
 }
 
+static void marked_events_are_not_replayed_to_a_later_watch(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+    const uint64_t first = watch(h, session, VXC_WATCH_REGISTRATIONS, NULL, NULL);
+
+    (void)open_large(h, "n");
+    (void)run_as(h, session, (struct vxc_command){.op = VXC_OP_WATCH_REMOVE, .a = (int64_t)first});
+    assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), MANY);
+    (void)watch(h, session, VXC_WATCH_REGISTRATIONS, NULL, NULL);
+    (void)add_registration(h, session, "later", "n", 1, "");
+    do {
+        harness_forget(h);
+        assert_int_equal(harness_replay(h, session, 0), 0);
+        assert_int_equal(h->event_count, 1);
+        restart(h);
+    } while (fixture_reclaim_some(&h->f, LIMIT));
+    assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 1);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, setup, harness_teardown)
 
 int main(void)
@@ -390,6 +410,7 @@ int main(void)
         test(a_successor_takes_over_ahead_of_the_removal),
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),
         test(a_node_that_has_left_can_return_before_the_removal),
+        test(marked_events_are_not_replayed_to_a_later_watch),
         test(a_marked_node_does_not_keep_the_next_from_being_first),
     };
 

@@ -319,6 +319,7 @@ static void kept_rows_are_bounded_and_then_resynchronise(void **state)
     assert_int_equal(harness_replay(h, session, seen + 9), VXC_ERESYNC);
     check_replay(h, session, seen + 10);
     (void)expire_session(h, session); /* nobody watches: nothing is kept */
+    fixture_reclaim(&h->f);
     assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 0);
 }
 
