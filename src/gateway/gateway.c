@@ -260,6 +260,10 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     command.sequence = frame->sequence;
     command.floor = frame->floor;
     command.is_ordered = vxc_order_applies(caller, frame->sequence);
+    if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 && format >= VXC_FORMAT_TRANSIENT &&
+        vxc_route_may_create(m, &command)) {
+        command.flags |= VXC_COMMAND_TRANSIENT;
+    }
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
         command.b = frame->sequence; /* the ticket by which its outcome is known */
     }

@@ -37,10 +37,12 @@ enum {
     VXC_FEATURE_SHARED_LOCKS = 1024, /* confirmed only from VXC_FORMAT_SHARED_LOCKS on */
     VXC_FEATURE_CLOSING = 2048,      /* a deliberate close is announced */
     VXC_FEATURE_ORDER = 4096,        /* confirmed only from VXC_FORMAT_ORDER on */
-    VXC_FEATURES = VXC_FEATURE_ORDER | VXC_FEATURE_CLOSING | VXC_FEATURE_SHARED_LOCKS |
-                   VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS | VXC_FEATURE_CLUSTER_ID |
-                   VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT |
-                   VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
+    VXC_FEATURE_TRANSIENT = 8192,    /* confirmed only from VXC_FORMAT_TRANSIENT on */
+    VXC_FEATURES = VXC_FEATURE_TRANSIENT | VXC_FEATURE_ORDER | VXC_FEATURE_CLOSING |
+                   VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS |
+                   VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS |
+                   VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING |
+                   VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -659,6 +661,8 @@ int vxc_route(const struct vxc_message *message, struct vxc_buffer *scratch,
               struct vxc_command *command, const char **text);
 /* The error if the request, or an operation in it, needs a later state format; else NULL. */
 const char *vxc_route_format_error(const struct vxc_message *message, unsigned format);
+/* True if `command`, made from this request, can create a map, set or multimap implicitly. */
+bool vxc_route_may_create(const struct vxc_message *message, const struct vxc_command *command);
 /* Kinds of the operations of a transaction, so that its reply can be encoded later. */
 int vxc_route_transaction_kinds(const struct vxc_message *message, struct vxc_buffer *kinds);
 int vxc_reply_transaction(const struct vxc_pending *request, const struct vxc_result *result,

@@ -274,6 +274,36 @@ const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
     return vxc_op_info(op)->format > format ? vxc_op_format_error(op) : NULL;
 }
 
+static bool creates_implicitly(uint16_t op)
+{
+    const uint8_t object = vxc_op_info(op)->object;
+
+    return vxc_op_does(op, VXC_EFFECTS_PUT) &&
+           (object == VXC_OBJECT_MAP || object == VXC_OBJECT_SET || object == VXC_OBJECT_MULTIMAP);
+}
+
+static bool any_creates_implicitly(struct vxc_list operations)
+{
+    struct vxc_slice payload;
+    uint16_t kind;
+
+    while (vxc_list_next_message(&operations, &kind, &payload)) {
+        if (creates_implicitly(vxc_message_op(kind))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vxc_route_may_create(const struct vxc_message *m, const struct vxc_command *c)
+{
+    if (m->kind != VXC_KIND_TRANSACTION) {
+        return creates_implicitly(c->op);
+    }
+    return any_creates_implicitly(m->transaction.then_operations) ||
+           any_creates_implicitly(m->transaction.else_operations);
+}
+
 /* Not inlined, so that a get does not pay for its stack frame. */
 __attribute__((noinline)) static int complete(const struct vxc_message *m,
                                               struct vxc_buffer *scratch, struct vxc_command *c,

@@ -25,6 +25,9 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *g)
     if (format < VXC_FORMAT_SHARED_LOCKS) {
         features -= VXC_FEATURE_SHARED_LOCKS;
     }
+    if (format < VXC_FORMAT_TRANSIENT) {
+        features -= VXC_FEATURE_TRANSIENT;
+    }
     return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
 }
 

@@ -433,7 +433,7 @@ static void open_delta_watcher(struct world *w, struct client *c)
     id = client_send(c, &m);
     world_commit(w);
     client_expect(c, id, VXC_KIND_HELLO_REPLY, &m);
-    assert_int_equal(m.hello_reply.features, 8159);
+    assert_int_equal(m.hello_reply.features, 16351);
     (void)client_open_session(c);
     watch(w, c, VXC_WATCH_REGISTRATIONS, "news");
     watch(w, c, VXC_WATCH_MEMBERS, "");
