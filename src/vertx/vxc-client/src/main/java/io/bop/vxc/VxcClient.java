@@ -86,6 +86,7 @@ public final class VxcClient implements AutoCloseable {
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
+        core.setTransientObjects(options.transientObjects);
         core.setKeepLostLocks(true); // each HeldLock decides
         core.setWithdrawMs(options.withdrawRegistrationsMs);
         core.setLocksOutlastGrace(options.locksOutlastGrace);

@@ -29,6 +29,7 @@ public final class VxcOptions {
     int queueMax;
     boolean onlyGiven;
     boolean deltaEvents;
+    boolean transientObjects;
     boolean keepLostLocks;
     CallObserver callObserver; // null: none
     Transport transport = new TcpTransport();
@@ -56,6 +57,7 @@ public final class VxcOptions {
         queueMax = other.queueMax;
         onlyGiven = other.onlyGiven;
         deltaEvents = other.deltaEvents;
+        transientObjects = other.transientObjects;
         keepLostLocks = other.keepLostLocks;
         callObserver = other.callObserver;
         transport = other.transport;
@@ -186,6 +188,17 @@ public final class VxcOptions {
      */
     public VxcOptions deltaEvents(boolean enabled) {
         this.deltaEvents = enabled;
+        return this;
+    }
+
+    /**
+     * Makes the maps, sets and multimaps that this client's writes create vanish with their last element; default
+     * false. It has no effect below state format 7.
+     *
+     * @hidden
+     */
+    public VxcOptions transientObjects(boolean enabled) {
+        this.transientObjects = enabled;
         return this;
     }
 

@@ -115,6 +115,10 @@ public final class Core {
         handshake.deltaEvents = enabled;
     }
 
+    public void setTransientObjects(boolean enabled) {
+        handshake.transientObjects = enabled;
+    }
+
     /** Sets whether a lost lock is released only by the application. */
     public void setKeepLostLocks(boolean keep) {
         session.keepLostLocks = keep;

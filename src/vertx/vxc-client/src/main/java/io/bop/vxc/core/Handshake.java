@@ -28,6 +28,7 @@ final class Handshake {
     private static final long FEATURE_SHARED_LOCKS = 1024; // see ServerInfo.hasSharedLockSessions()
     private static final long FEATURE_CLOSING = 2048; // the node announces a deliberate close
     private static final long FEATURE_ORDER = 4096; // the node keeps the session's writes in order
+    private static final long FEATURE_TRANSIENT = 8192; // objects that a write creates vanish when they are empty
     private static final byte[] NONE = new byte[0];
 
     private static long processId; // not set in the initializer, which may run when a native image is built
@@ -39,6 +40,7 @@ final class Handshake {
     boolean provisional; // the node had no cluster id yet, so it must be greeted again before it is used as primary
     boolean authenticated; // confirmed by the reply or, by servers of version 0.1, by a later one
     boolean deltaEvents;
+    boolean transientObjects;
     long maxStalenessMs;
     Reachability reachability = new Reachability();
     ClusterCheck check; // null: any cluster is accepted
@@ -53,6 +55,7 @@ final class Handshake {
         clientName = other.clientName;
         namespace = other.namespace;
         deltaEvents = other.deltaEvents;
+        transientObjects = other.transientObjects;
         maxStalenessMs = other.maxStalenessMs;
         reachability = other.reachability;
         this.check = check;
@@ -75,6 +78,7 @@ final class Handshake {
                 | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
         features |= FEATURE_RENEWALS | FEATURE_CLUSTER_ID | (forSession ? FEATURE_SESSION : 0)
                 | (resumes ? FEATURE_RESUME : 0) | FEATURE_SHARED_LOCKS | FEATURE_CLOSING | FEATURE_ORDER;
+        features |= transientObjects ? FEATURE_TRANSIENT : 0;
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
                 anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());

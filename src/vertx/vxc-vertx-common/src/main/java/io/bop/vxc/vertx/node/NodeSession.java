@@ -121,6 +121,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
                     .withdrawRegistrationsMs(config.closeGraceMs())
                     .locksOutlastGrace(!config.closeGraceForLocks())
                     .deltaEvents(true)
+                    .transientObjects(true) // the Vert.x API cannot destroy a map
                     .listener(this));
         } catch (IllegalArgumentException e) { // unusable TLS or token files
             throw new VertxException("cannot join the cluster at " + at + ": " + e.getMessage(), e, true);
