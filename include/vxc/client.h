@@ -117,12 +117,14 @@ static inline struct vxc_bytes vxc_text(const char *text)
  * arrow, the vxc_reply fields that it fills. The numbers are the message kinds of
  * docs/reference/protocol.md. */
 enum vxc_operation {
-    VXC_CALL_NAMESPACE_LIST = 113, /* → rows of (name) */
-    VXC_CALL_SESSION_LIST = 124,   /* cursor limit_rows → rows of (id, record) */
-    VXC_CALL_SESSION_GET = 125,    /* id → found, value: vxc_session_record */
-    VXC_CALL_SESSION_EXPIRE = 127, /* id → found */
-    VXC_CALL_MAP_GET = 130,        /* name key → found value */
-    VXC_CALL_MAP_CONTAINS = 131,   /* name key → found */
+    VXC_CALL_NAMESPACE_LIST = 113,   /* → rows of (name) */
+    VXC_CALL_NAMESPACE_PRUNE = 114,  /* cursor → number: empty objects destroyed, next */
+    VXC_CALL_NAMESPACE_REMOVE = 116, /* name → found: existed */
+    VXC_CALL_SESSION_LIST = 124,     /* cursor limit_rows → rows of (id, record) */
+    VXC_CALL_SESSION_GET = 125,      /* id → found, value: vxc_session_record */
+    VXC_CALL_SESSION_EXPIRE = 127,   /* id → found */
+    VXC_CALL_MAP_GET = 130,          /* name key → found value */
+    VXC_CALL_MAP_CONTAINS = 131,     /* name key → found */
     VXC_CALL_MAP_PUT = 132, /* name key value ttl_ms, WANT_OLD → found value: previous value */
     VXC_CALL_MAP_PUT_IF_ABSENT = 133, /* name key value ttl_ms → found value: existing value */
     VXC_CALL_MAP_REMOVE = 134,        /* name key, WANT_OLD → found value: previous value */

@@ -120,6 +120,12 @@ void vxc_payload_reply_of(const struct vxc_message *m, struct vxc_reply *reply,
         optional(m->page_reply.next, &reply->next);
         reply->rows = rows_of(m->page_reply.rows, ROWS_PAIRS);
         return;
+    case VXC_KIND_PRUNE_REPLY:
+        reply->index = m->prune_reply.index;
+        reply->found = true;
+        reply->number = m->prune_reply.number;
+        optional(m->prune_reply.next, &reply->next);
+        return;
     case VXC_KIND_ITEMS_REPLY:
         reply->index = m->items_reply.index;
         reply->found = true;

@@ -32,6 +32,7 @@ struct vxc_audit_record {
     const char *source; /* static; NULL = a client */
     uint64_t member;    /* replaces the name; 0 = it does not */
     bool has_namespace;
+    bool has_cursor; /* of a prune */
     char space[VXC_AUDIT_TEXT_SIZE];
 };
 
@@ -265,6 +266,10 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
     case VXC_KIND_SESSION_EXPIRE:
         put_session(&d, r, m->session_expire.session);
         break;
+    case VXC_KIND_NAMESPACE_PRUNE:
+        set_namespace(r, r->caller->namespace_id);
+        r->audit->has_cursor = m->namespace_prune.cursor.present;
+        break;
     case VXC_KIND_LIMIT_SET:
         put(&d, " resource=%s limit=%" PRIu64,
             vxc_resource_name(m->limit_set.resource) != NULL
@@ -392,11 +397,12 @@ static const char *outcome(int code)
     return code == 0 ? "ok" : vxc_error_name(code);
 }
 
-/* Whether the user or session existed before the request. */
+/* Whether the user, session or namespace existed before the request. */
 static const char *found_field(uint16_t kind, const struct vxc_result *result)
 {
-    if (result->code != 0 || (kind != VXC_KIND_USER_SET && kind != VXC_KIND_USER_REMOVE &&
-                              kind != VXC_KIND_SESSION_EXPIRE)) {
+    if (result->code != 0 ||
+        (kind != VXC_KIND_USER_SET && kind != VXC_KIND_USER_REMOVE &&
+         kind != VXC_KIND_SESSION_EXPIRE && kind != VXC_KIND_NAMESPACE_REMOVE)) {
         return "";
     }
     /* The result of a user_set says that the user is new. */
@@ -426,11 +432,26 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
                      outcome(result->code), rest);
 }
 
+/* A prune is logged once, not for each step. The client chooses the cursor, so a connection's first
+ * step in a namespace counts as a beginning whatever its cursor is. */
+static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
+{
+    const bool begins = !has_cursor || caller->pruned_namespace_id != caller->namespace_id;
+
+    caller->pruned_namespace_id = caller->namespace_id;
+    return begins;
+}
+
 void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     const enum branch skipped = result->found ? ELSE : THEN;
 
     if (r->audit == NULL) {
+        return;
+    }
+    if (r->kind == VXC_KIND_NAMESPACE_PRUNE && result->code == 0 &&
+        !begins_prune(r->caller, r->audit->has_cursor)) {
+        free_record(r);
         return;
     }
     for (const struct line *line = r->audit->first; line != NULL; line = line->next) {

@@ -330,6 +330,7 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     g->turn_us = 0;
     vxc_slow_turn(g);
     vxc_user_changes_review(g);
+    vxc_namespaces_review(g);
     wait_ms = vxc_min_u64(vxc_denied_turn(g), vxc_fairness_turn(g));
     wait_ms = vxc_min_u64(wait_ms, vxc_reach_turn(g));
     vxc_cold_turn(g);

@@ -233,6 +233,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (rv == 0 && m->kind == VXC_KIND_NODE_START) {
         rv = vxc_node_start_admit(caller, &text);
     }
+    if (rv == 0 && m->kind == VXC_KIND_NAMESPACE_REMOVE) {
+        rv = vxc_namespace_admit_removal(r, command.name, &text);
+    }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
         /* An unknown session may exist, in any namespace, by the time the command is applied. */
@@ -341,6 +344,8 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->id = vxc_conn_id(conn);
     caller->serial = g->next_serial++;
     caller->levels.may = caller->legacy.may = VXC_RIGHTS_ALL; /* until its first frame comes */
+    caller->pruned_namespace_id = VXC_NAMESPACE_NONE;
+    LIST_INSERT_HEAD(&g->callers, caller, of_gateway);
     g->stats.active_connections++;
     g->sockets += !vxc_conn_is_local(conn);
     return caller;
@@ -377,6 +382,7 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
         return;
     }
     vxc_check(caller->head == NULL && caller->lease == NULL); /* nothing came before */
+    LIST_REMOVE(caller, of_gateway);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_free(caller);
@@ -530,6 +536,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
 
     vxc_audit_disconnect(caller);
     log_close(g, caller, code, reason);
+    LIST_REMOVE(caller, of_gateway);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_identity_disconnect(caller);

@@ -203,11 +203,13 @@ struct vxc_caller {
     uint64_t namespace_id;
     uint8_t *namespace_name; /* owned; only while the namespace is VXC_NAMESPACE_NONE */
     uint32_t namespace_name_size;
-    struct vxc_levels levels; /* in that namespace … */
-    struct vxc_levels legacy; /* … and in the default one, where kinds 1–74 are */
-    char *user;               /* who it is; NULL: the local operator, or the administrator */
-    const char *refusal;      /* why it is not believed to be that user; NULL: it is */
-    uint64_t user_index;      /* of the user's last change, as it was then; 0 = no such user */
+    uint64_t pruned_namespace_id;      /* of its last audited prune, or VXC_NAMESPACE_NONE */
+    LIST_ENTRY(vxc_caller) of_gateway; /* valid while conn != NULL */
+    struct vxc_levels levels;          /* in that namespace … */
+    struct vxc_levels legacy;          /* … and in the default one, where kinds 1–74 are */
+    char *user;          /* who it is; NULL: the local operator, or the administrator */
+    const char *refusal; /* why it is not believed to be that user; NULL: it is */
+    uint64_t user_index; /* of the user's last change, as it was then; 0 = no such user */
     struct vxc_caller_certificate *certificate; /* owned; NULL: it has shown none */
     LIST_ENTRY(vxc_caller) of_access;           /* valid while is_listed */
     uint64_t close_due_ms;                      /* it is denied or outdated; 0 = it is not */
@@ -268,15 +270,17 @@ struct vxc_caller {
 
 struct vxc_gateway {
     struct vxc_gateway_options options;
-    struct vxc_lease *leases; /* hash by session */
-    bool leading;             /* primary, and the leases were begun */
-    uint64_t sockets;         /* connections of other processes */
-    bool is_stopping;         /* every connection is about to be closed */
-    bool closed;              /* takes no more requests */
-    uint64_t proposed;        /* requests in the log's hands */
-    uint64_t next_serial;     /* of a connection */
-    uint64_t heard_ms;        /* when a turn last had a request … */
-    uint64_t heard_total;     /* … and how many there had been by then */
+    LIST_HEAD(, vxc_caller) callers; /* whose connection is open */
+    uint64_t namespaces_removed;     /* vxc_fsm_namespaces_removed(), as last reviewed */
+    struct vxc_lease *leases;        /* hash by session */
+    bool leading;                    /* primary, and the leases were begun */
+    uint64_t sockets;                /* connections of other processes */
+    bool is_stopping;                /* every connection is about to be closed */
+    bool closed;                     /* takes no more requests */
+    uint64_t proposed;               /* requests in the log's hands */
+    uint64_t next_serial;            /* of a connection */
+    uint64_t heard_ms;               /* when a turn last had a request … */
+    uint64_t heard_total;            /* … and how many there had been by then */
 
     /* Rounds of reads, by our count: a replica's own begin anew with each, so `base` is added. */
     struct {
@@ -536,6 +540,14 @@ bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace
 /* May this frame of a guest be answered although all connections are taken? False: it has been
  * refused. */
 bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame);
+
+/* ---- namespace.c ---- */
+
+/* 0 if this request may propose the removal; otherwise a code and its static text. */
+int vxc_namespace_admit_removal(const struct vxc_pending *request, struct vxc_slice name,
+                                const char **text);
+/* Closes the connections whose namespace has been removed, once their replies are sent. */
+void vxc_namespaces_review(struct vxc_gateway *gateway);
 
 /* ---- order.c ---- */
 

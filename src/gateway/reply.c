@@ -236,6 +236,12 @@ static void fill_reply(uint16_t reply, const struct vxc_result *result, struct v
         m->truth_reply.index = result->index;
         m->truth_reply.truth = result->found;
         break;
+    case VXC_KIND_PRUNE_REPLY:
+        m->prune_reply = (struct vxc_msg_prune_reply){
+            .index = result->index,
+            .number = result->number,
+            .next = {.present = result->next.data != NULL, .bytes = result->next}};
+        break;
     case VXC_KIND_FENCED_REPLY:
         m->fenced_reply = (struct vxc_msg_fenced_reply){
             .index = result->index,

@@ -152,9 +152,9 @@ static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name
     return 0;
 }
 
-/* hello and use_namespace: the namespace exists in the state before the answer. One that is there
- * already needs no place in the log, for none ever goes. Who is not primary answers hello even so:
- * the client learns from it who is, or reads what is there with STALE. */
+/* hello and use_namespace: the namespace exists in the state before the answer. An existing one
+ * needs no log entry, because its removal closes the connection (namespace.c). A backup answers
+ * hello too: the client learns the primary from it, or sends stale reads. */
 static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
 {
     struct vxc_caller *caller = r->caller;

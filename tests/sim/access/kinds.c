@@ -29,6 +29,7 @@ const struct kind kinds[] = {
     {VXC_KIND_FENCED_WRITE, LEVEL_WRITE, SCOPE_TRANSACTION, true},
 
     {VXC_KIND_SESSION_EXPIRE, LEVEL_ADMIN, SCOPE_WHOLE, false},
+    {VXC_KIND_NAMESPACE_PRUNE, LEVEL_ADMIN, SCOPE_WHOLE, false},
 
     {VXC_KIND_GET_NODES, LEVEL_READ, SCOPE_WHOLE, false},
     {VXC_KIND_LOCK_SYNC, LEVEL_READ, SCOPE_WHOLE, false},
@@ -137,6 +138,7 @@ const struct kind kinds[] = {
     {VXC_KIND_USER_SET, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_USER_REMOVE, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_LIMIT_SET, LEVEL_OPERATOR, SCOPE_NONE, false},
+    {VXC_KIND_NAMESPACE_REMOVE, LEVEL_OPERATOR, SCOPE_NONE, false}, /* of an unused name */
     {VXC_KIND_MEMBER_TRANSFER, LEVEL_OPERATOR, SCOPE_NONE, false},
 
     /* Simulated nodes have no snapshot files, members.c changes the members, and this workload has

@@ -190,6 +190,63 @@ static void a_dump_cannot_hide_behind_a_cursor(void **state)
     assert_int_equal(logged("what=dump name=- "), 1);
 }
 
+/* Returns the next cursor, which is borrowed from the client. */
+static struct vxc_slice prune(struct client *c, struct vxc_slice cursor)
+{
+    struct vxc_message m = message_of(VXC_KIND_NAMESPACE_PRUNE);
+    uint32_t id;
+
+    m.namespace_prune.cursor.present = cursor.data != NULL;
+    m.namespace_prune.cursor.bytes = cursor;
+    id = client_send(c, &m);
+    world_commit(c->world);
+    client_expect(c, id, VXC_KIND_PRUNE_REPLY, &m);
+    return m.prune_reply.next.bytes;
+}
+
+/* Appends a valid cursor, which needs more maps than one step examines. */
+static void get_prune_cursor(struct world *w, struct vxc_buffer *cursor)
+{
+    struct vxc_slice next;
+    struct client c;
+    char name[16];
+
+    for (unsigned i = 0; i <= 1000; i++) {
+        (void)snprintf(name, sizeof name, "m%u", i);
+        (void)fixture_run(&w->state,
+                          &(struct vxc_command){.op = VXC_OP_MAP_CREATE, .name = text(name)});
+    }
+    client_open(w, &c);
+    next = prune(&c, vxc_slice(NULL, 0));
+    assert_int_equal(vxc_buffer_append(cursor, next.data, next.size), 0);
+    client_close(&c);
+    vxc_buffer_clear(&lines);
+}
+
+static void a_prune_is_logged_once_and_cannot_hide_behind_a_cursor(void **state)
+{
+    struct vxc_message m = message_of(VXC_KIND_USE_NAMESPACE);
+    struct vxc_buffer cursor = {0};
+    struct client c;
+    uint32_t id;
+
+    get_prune_cursor(*state, &cursor);
+    client_open(*state, &c);
+    (void)prune(&c, vxc_buffer_slice(&cursor));
+    (void)prune(&c, vxc_buffer_slice(&cursor));
+    assert_int_equal(logged("what=namespace_prune name=- result=ok namespace=\"\""), 1);
+
+    m.use_namespace.namespace_name = text("shop");
+    id = client_send(&c, &m);
+    world_commit(*state);
+    client_expect(&c, id, VXC_KIND_DONE_REPLY, &m);
+    (void)prune(&c, vxc_buffer_slice(&cursor));
+    (void)prune(&c, vxc_slice(NULL, 0));
+    assert_int_equal(logged("what=namespace_prune name=- result=ok namespace=\"shop\""), 2);
+    client_close(&c);
+    vxc_buffer_free(&cursor);
+}
+
 /* ---- refusals ---- */
 
 static void a_refused_resume_names_the_session(void **state)
@@ -303,6 +360,7 @@ int main(void)
         TEST(unknown_outcomes_are_logged),
         TEST(the_largest_grants_continue_on_further_lines),
         TEST(a_dump_cannot_hide_behind_a_cursor),
+        TEST(a_prune_is_logged_once_and_cannot_hide_behind_a_cursor),
         TEST(a_refused_resume_names_the_session),
         TEST(a_noisy_client_hides_no_other_and_its_count_is_logged),
         TEST(counters_are_bounded_and_no_client_can_take_them_all),
