@@ -21,7 +21,7 @@ setup_file() {
     admin user add tenant --grant admin:shop --grant admin:ghost --token-out tenant.token
     admin user add revoked --grant operator --token-out revoked.token
     admin user set revoked --revoke
-    admin -n shop map create first
+    admin -n shop map put first k v # not empty, so that it survives namespace prune
     admin -q snapshot save old.snap
     for user in any operator tenant; do
         vxc -q context add "$user" -e "$VERTX_CLUSTER_ENDPOINTS" --tls trust --token-file "$user.token" -n shop

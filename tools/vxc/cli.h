@@ -354,6 +354,8 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
 int vxc_cli_run_simple(struct vxc_cli *cli);
 /* Prints the result of a write: nothing, or as JSON the index at which it took effect. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
+/* Prints one number, which JSON output calls `name`. */
+void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number);
 typedef void (*vxc_cli_row_cb)(struct vxc_cli *cli, struct vxc_bytes first,
                                struct vxc_bytes second);
 typedef bool (*vxc_cli_select_cb)(struct vxc_cli *cli, void *data, struct vxc_bytes first,

@@ -1,7 +1,7 @@
 /* Looking into a namespace does not make it.
  *
- * A server makes the namespace that a client says hello with, and none ever goes. So where a
- * command only looks, or only takes away, it is asked first whether there is such a namespace. */
+ * A server creates the namespace that a hello names. So a command that only reads or removes
+ * first checks whether the namespace exists. */
 #ifndef VXC_TOOLS_NAMESPACE_H
 #define VXC_TOOLS_NAMESPACE_H
 

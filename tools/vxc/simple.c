@@ -152,7 +152,7 @@ static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
     return VXC_EXIT_DONE;
 }
 
-static void show_number(struct vxc_cli *cli, const char *name, int64_t number)
+void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number)
 {
     const char *const columns[] = {name, NULL};
     char text[24];
@@ -200,7 +200,7 @@ static void show_counter(struct vxc_cli *cli, const struct vxc_reply *reply)
     static const char *const columns[] = {"name", "value", NULL};
 
     if (cli->out.mode == VXC_OUT_TABLE || cli->out.mode == VXC_OUT_RAW) {
-        show_number(cli, "value", reply->number);
+        vxc_cli_show_number(cli, "value", reply->number);
         return;
     }
     struct vxc_buffer name = {0};
@@ -257,7 +257,7 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
         }
         break;
     case VXC_SHOW_NUMBER:
-        show_number(cli, cli->command->name, reply->number);
+        vxc_cli_show_number(cli, cli->command->name, reply->number);
         return VXC_EXIT_DONE;
     case VXC_SHOW_COUNTER:
         show_counter(cli, reply);

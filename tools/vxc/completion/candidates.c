@@ -133,7 +133,7 @@ static const struct source {
     {"session", "ID", VXC_CALL_SESSION_LIST},
     {"user", "NAME", VXC_CALL_USER_LIST},
     {"registration", "ADDRESS", VXC_CALL_REGISTRATION_LIST},
-    {"namespace", "NAME", VXC_CALL_NAMESPACE_LIST},
+    {"namespace", "NAMESPACE", VXC_CALL_NAMESPACE_LIST},
 };
 
 static const struct source *find_source(const char *subject, const char *word, size_t size)
