@@ -2,6 +2,7 @@
  */
 #include "consensus/remote.h"
 #include "fsm/expiry.h"
+#include "fsm/reclaim.h"
 #include "node/node_internal.h"
 
 #include <inttypes.h>
@@ -24,6 +25,7 @@ struct replicated {
     struct vxc_table_stats table;
     struct vxc_intended intended;
     uint64_t expired_rows;
+    uint64_t reclaimable_rows;
     const struct vxc_failover *last_failover;
     uint64_t epoch, lag_ms, retained_bytes;
     enum vxc_admission write; /* what would become of an ordinary one */
@@ -54,6 +56,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     r->retained_bytes = vxc_replica_retained_bytes(n->replica);
     r->write = vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES);
     r->expired_rows = vxc_fsm_expired_rows(n->fsm);
+    r->reclaimable_rows = vxc_fsm_reclaimable_rows(n->fsm);
     r->format = vxc_fsm_format(n->fsm);
     r->is_primary = vxc_replica_is_primary(n->replica);
 }
@@ -640,6 +643,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     number(&w, "state_format_held", vxc_node_held_format(n));
     put_state(&w, &stats);
     number(&w, "expiry_backlog", r.expired_rows);
+    number(&w, "reclaimable_rows", r.reclaimable_rows);
     put_storage(&w, &stats, &r.store, &r.table);
     put_bounds(&w, n, &stats, &r);
     put_fullest_limit(&w, n);

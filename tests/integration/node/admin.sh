@@ -39,7 +39,7 @@ get /metrics
 equal 'metrics are there' 200 "$http"
 cp "$work/body" "$work/metrics"
 series=$(grep -vc '^#' "$work/metrics")
-check "a fresh node has fewer than 165 series: $series" test "$series" -lt 165
+check "a fresh node has fewer than 170 series: $series" test "$series" -lt 170
 metric() { # NAME: its value now
     get /metrics
     awk -v name="$1" '$1 == name { print $2 }' "$work/body"
@@ -49,6 +49,14 @@ vxc map put m k v
 vxc map put m k w
 nap 0.2 # an answer may be so old
 equal 'a write is counted and measured' $((before + 2)) "$(metric vxc_write_duration_seconds_count)"
+stores() { # OBJECTS COUNTERS
+    [ "$(metric vxc_objects) $(metric vxc_counters) $(metric vxc_reclaimable_rows)" = "$1 $2 0" ]
+}
+vxc -n piles set create s >/dev/null
+vxc -n piles counter add c 1 >/dev/null
+check 'objects and counters are counted' wait_until "$hang_seconds" stores 2 1
+vxc namespace remove piles --yes
+check 'the rows of a removed namespace are reclaimed' wait_until "$hang_seconds" stores 1 0
 
 # ---- health ----
 
