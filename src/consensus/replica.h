@@ -170,8 +170,8 @@ int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t 
 /* A round that a quorum has confirmed, but that on_reads has not reported because expiries are
  * overdue; 0 = none. It suffices for renewing a lease. */
 uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);
-/* The cluster time at which the primary's term began or its last pause ended. A read must not show a
- * map entry that was due by then (vxc_fsm_query_is_late). */
+/* The cluster time at which the primary's term began or its last pause ended. A read must not show
+ * a map entry that was due by then (vxc_fsm_query_is_late). */
 uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica);
 /* Whether this is a ready primary that can store entries, so that a request may wait for expiry
  * events or removals. */

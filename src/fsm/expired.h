@@ -36,8 +36,8 @@ struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
                                           const struct vxc_object_header *header);
 /* Of the keys and values that are counted. */
 uint64_t vxc_expired_bytes(const struct vxc_fsm *fsm);
-/* Selects up to `rows`, in equal shares for the namespaces and for the maps of each, and passes them
- * to `propose` as EXPIRE commands. */
+/* Selects up to `rows`, in equal shares for the namespaces and for the maps of each, and passes
+ * them to `propose` as EXPIRE commands. */
 void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
                       void (*propose)(void *data, const struct vxc_command *command));
 /* Their share of the usage of a namespace (usage.h), as far as they are counted. */

@@ -16,8 +16,8 @@
  *
  * The end of a session is one command. It removes what the session owned: registrations first, with
  * their events, then locks and queue places, whose grants follow, then watches, then the node,
- * whose node-left event comes last, then the session. If that is too much for one entry, it leaves a
- * mark instead (mark.h), as every large removal does.
+ * whose node-left event comes last, then the session. If that is too much for one entry, it leaves
+ * a mark instead (mark.h), as every large removal does.
  *
  * An entry that exceeds the work limit (vxc_fsm_limit_work) pauses, also within a long command, and
  * vxc_fsm_continue() resumes it. Pauses are local to a node and do not change the resulting state.

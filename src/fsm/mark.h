@@ -10,7 +10,7 @@
  *   SESSIONS       session, or 0 for all older    the sessions, with all that they own
  *   REGISTRATIONS  session                        its registrations
  *   DEADLINES      none                           deadlines of maps that were cleared or destroyed
- *   EVENTS         namespace                      its retained events, after its last watch has gone
+ *   EVENTS         namespace                      its retained events, once nobody watches them
  *
  * All marks are resident, and a flush writes the changed ones back. */
 #ifndef VXC_FSM_MARK_H

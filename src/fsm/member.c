@@ -374,6 +374,9 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     if (key.size > 0 && key.data[0] == 'l') {
         return vxc_limit_describe_row(body, json);
     }
+    if (key.size > 0 && key.data[0] == 'v') {
+        return VXC_ENOTFOUND; /* a note for the watches of an absent object */
+    }
     if (key.size > 0 && key.data[0] == 'r') {
         return vxc_mark_describe_row(key, body, json);
     }

@@ -1,4 +1,4 @@
-/*   RECLAIM  value a list of row keys of marks, b items: continues the removal of each mark in turn,
+/*   RECLAIM  value a list of row keys of marks, b items: continues the removal of each in turn,
  *            until that many items were examined, VXC_REAP_ROWS_PER_ENTRY at most
  */
 #include "fsm/reclaim.h"

@@ -38,6 +38,7 @@
  *                  'x'                             the expiry horizon, if it is behind the stamp
  *                  'y'                             the horizons of single maps
  *                  'r' kind(1) subject             a mark
+ *                  'v' kind(1) namespace(8) name   a watched object that has vanished
  *   events         namespace(8) index(8) ordinal(8)  membership and registration events
  *                  namespace(8)                    index of the last one that is no longer kept
  */
@@ -420,7 +421,8 @@ void vxc_watches_flush(struct vxc_fsm *fsm); /* writes the event rows */
 /* True when somebody watches this object: lets the data path skip building the event. O(1). */
 bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                  struct vxc_slice name);
-/* Format 7: the cluster time since which a map has had watches without a gap. False: it has none. */
+/* Format 7: the cluster time since which a map has had watches without a gap. False: it has
+ * none. */
 bool vxc_map_watched_since(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                            uint64_t *since_ms);
 /* Whether a watch of that map, which must have one, receives the events of this key. */
@@ -494,8 +496,8 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
 /* Repeats the result of an acquire, and changes nothing. False: it neither holds nor waits. */
 bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result);
-/* These remove a row that is absent, without an event. A lock that is still taken goes with its last
- * holder or waiter. */
+/* These remove a row that is absent, without an event. A lock that is still taken goes with its
+ * last holder or waiter. */
 void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
 void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
 /* Destroys a counter without an event. False if it was absent. */
@@ -551,7 +553,8 @@ struct vxc_page {
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* False when a row of `size` bytes of items does not fit any more: end the page then. */
 bool vxc_page_has_room(const struct vxc_page *page, size_t size);
-/* Passes a row that is absent. True if the page should end there, which it does not without a row. */
+/* Passes a row that is absent. True if the page should end there, which it does not without a
+ * row. */
 bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail);
 /* Whether it has waited so long for the disk that it takes no further row. */
 bool vxc_page_is_stalled(const struct vxc_page *page);

@@ -9,7 +9,8 @@
 struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 struct vxc_slice prefix);
 
-/* The newest mark of a name, which may be the form that it has in a row key. NULL if it has none. */
+/* The newest mark of a name, which may be the form that it has in a row key. NULL if it has
+ * none. */
 const struct vxc_mark *vxc_names_find(const struct vxc_fsm *fsm, uint64_t namespace_id,
                                       struct vxc_slice name);
 

@@ -7,6 +7,7 @@
 #include "fsm/expired.h"
 #include "fsm/objects/marked_names.h"
 #include "fsm/objects/skip.h"
+#include "fsm/objects/vanished.h"
 
 enum {
     BUCKET_COUNT = 65536,
@@ -464,6 +465,8 @@ void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object)
 {
     if (object != NULL && object->header.count == 0 &&
         (object->header.flags & VXC_OBJECT_TRANSIENT) != 0) {
+        vxc_vanished_add(fsm, object->header.kind, object->header.namespace_id,
+                         object->header.name);
         vxc_object_destroy(fsm, object);
     }
 }
@@ -571,14 +574,21 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object) || object == NULL) {
+    if (!find_for(fsm, kind, command, result, &object)) {
         return;
     }
-    result->found = true;
-    result->number = (int64_t)count_visible(fsm, object);
-    vxc_object_destroy(fsm, object);
-    vxc_object_notify(fsm, VXC_EVENT_DESTROY, kind, command, vxc_slice(NULL, 0),
-                      vxc_slice(NULL, 0));
+    const bool has_vanished = vxc_watched(fsm, kind, command->namespace_id, command->name) &&
+                              vxc_vanished_remove(fsm, kind, command->namespace_id, command->name);
+
+    if (object != NULL) {
+        result->found = true;
+        result->number = (int64_t)count_visible(fsm, object);
+        vxc_object_destroy(fsm, object);
+    }
+    if (result->found || has_vanished) {
+        vxc_object_notify(fsm, VXC_EVENT_DESTROY, kind, command, vxc_slice(NULL, 0),
+                          vxc_slice(NULL, 0));
+    }
 }
 
 void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,

@@ -209,7 +209,7 @@ static void space_free(struct vxc_event_rows *rows, struct vxc_event_space *spac
     vxc_free(space);
 }
 
-/* ---- marks: `id` and `version` are the index and ordinal of the last event that one covers ---- */
+/* ---- marks: `id` and `version` are the index and ordinal of the last covered event ---- */
 
 static bool is_marked(const struct vxc_fsm *fsm, struct vxc_slice key)
 {

@@ -2,7 +2,8 @@
  * command. Nothing is written before it is known that every address can take what is wanted.
  *
  * A request can name several hundred thousand registrations, so every phase is a task step. If
- * the session has many more than that, all are marked (marked_sessions.h) and the wanted ones added. */
+ * the session has many more than that, all are marked (marked_sessions.h) and the wanted ones
+ * added. */
 #include "fsm/memory.h"
 #include "fsm/sessions/format1.h"
 #include "fsm/sessions/marked_sessions.h"

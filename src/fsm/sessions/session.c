@@ -22,8 +22,8 @@
  * The end of a session is one command: it takes away, in this order, registrations (with their
  * events), locks held (granted to the next in the queue), queue places, watches, the node entry
  * (its node-left event last), and then the lease. While that runs the session is not live: it is
- * granted nothing and told nothing but, at last, that it has ended. From format 7 on, a session that
- * owns too much for one log entry is marked instead (marked_sessions.h).
+ * granted nothing and told nothing but, at last, that it has ended. From format 7 on, a session
+ * that owns too much for one log entry is marked instead (marked_sessions.h).
  */
 #include "fsm/sessions/session_internal.h"
 

@@ -27,6 +27,7 @@
 #include "base/memory.h"
 #include "fsm/describe.h"
 #include "fsm/memory.h"
+#include "fsm/objects/vanished.h"
 #include "fsm/usage.h"
 
 /* Names and keys of all watches together: they stay resident, so they need a bound of their own. */
@@ -374,9 +375,14 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     struct vxc_watch_set *set = fsm->watches;
     uint64_t namespace_id = watch->topic->namespace_id;
     bool was_state = vxc_watch_is_of_state(watch->topic->kind);
+    const struct vxc_topic *object =
+        watch->topic->object != NULL ? watch->topic->object : watch->topic;
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
 
+    if (watch->topic->references == 1 && object->references == 1) { /* the last of its object */
+        (void)vxc_vanished_remove(fsm, object->kind, namespace_id, object->name);
+    }
     row_key(&key, watch->session, watch->id);
     vxc_table_del(fsm->table, VXC_DB_WATCHES, vxc_row_key_slice(&key));
     vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));

@@ -27,7 +27,8 @@ void model_begin_entry(struct model *model, uint64_t index, uint64_t stamp_ms, b
 void model_apply(struct model *model, const struct vxc_command *command,
                  const struct vxc_result *real, struct model_result *out);
 /* For a state machine that marks the end of small sessions. It grants their locks at times that the
- * model cannot know, so each grant must be reported from now on, before the result of its command. */
+ * model cannot know, so each grant must be reported from now on, before the result of its
+ * command. */
 void model_follow_grants(struct model *model);
 void model_note_grant(struct model *model, uint64_t session, uint64_t ticket);
 /* Lists come whole, in no particular order. */

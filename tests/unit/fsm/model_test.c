@@ -944,7 +944,8 @@ static void add_removal(void *data, const struct vxc_command *command)
     plan->count++;
 }
 
-/* Lets expired and marked rows accumulate, and sometimes removes a few. Returns the commands added. */
+/* Lets expired and marked rows accumulate, and sometimes removes a few. Returns the commands
+ * added. */
 static uint32_t defer_expiry(struct world *w, struct vxc_buffer *entry)
 {
     struct plan plan = {.entry = entry};

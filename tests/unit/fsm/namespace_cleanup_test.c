@@ -52,6 +52,27 @@ static void a_transient_object_vanishes_however_it_is_emptied(void **state)
     assert_int_equal(h->event_count, 3 * 2); /* no destroy event, and the watch stays */
 }
 
+static void watchers_learn_of_the_destroy_of_a_vanished_object(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+
+    (void)watch(h, session, VXC_WATCH_SET, "o", "k");
+    for (int round = 0; round < 2; round++) {
+        put_transient(h, VXC_OP_SET_ADD, 0);
+        (void)harness_run(h, fixture_command(VXC_OP_SET_CLEAR, "o", NULL, NULL));
+        (void)watch(h, session, VXC_WATCH_SET, "o", "other");
+        harness_restart(h);
+        harness_forget(h);
+        for (int i = 0; round == 0 && i < 2; i++) {
+            (void)harness_run(h, fixture_command(VXC_OP_SET_DESTROY, "o", NULL, NULL));
+            assert_int_equal(h->event_count, 2);
+        }
+    }
+    (void)close_session(h, session);
+    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, ""), 0);
+}
+
 static void an_object_that_another_client_has_created_stays(void **state)
 {
     struct harness *h = *state;
@@ -172,6 +193,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(a_transient_object_vanishes_however_it_is_emptied),
+        test(watchers_learn_of_the_destroy_of_a_vanished_object),
         test(an_object_that_another_client_has_created_stays),
         test(a_prune_destroys_the_empty_objects_of_one_namespace),
         test(a_namespace_in_use_is_not_removed),

@@ -87,9 +87,8 @@ public abstract class SetsAndMultimaps extends Scenario {
         assertFalse(of(set.remove("a")));
         of(set.clear());
         assertEquals(0, of(theirs.size()));
-        assertTrue(of(set.add("b")));
         Wait.of(operator.set("s").destroy());
-        awaitChanges("ADDED a", "ADDED 1", "REMOVED a", "CLEARED null", "ADDED b", "CLEARED null");
+        awaitChanges("ADDED a", "ADDED 1", "REMOVED a", "CLEARED null", "CLEARED null");
     }
 
     @Test

@@ -1,0 +1,18 @@
+/* Watched objects that have vanished (state format 7).
+ *
+ * A transient object goes without an event, so its watchers cannot tell it from an empty one. They
+ * must therefore get the event of a later destroy. The row `'v' | kind u8 | namespace u64 | name*`
+ * of `cluster` records that, until that destroy or the end of the last watch. */
+#ifndef VXC_FSM_OBJECTS_VANISHED_H
+#define VXC_FSM_OBJECTS_VANISHED_H
+
+#include "fsm/state.h"
+
+/* Does nothing unless the object is watched. */
+void vxc_vanished_add(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                      struct vxc_slice name);
+/* False if there was no such row. */
+bool vxc_vanished_remove(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                         struct vxc_slice name);
+
+#endif
