@@ -36,7 +36,11 @@
 #include "fsm/objects/object.h"
 #include "fsm/sessions/marked_sessions.h"
 
-enum { CREATED_COST = 96 }; /* bytes of a lock's row beside its name */
+enum {
+    CREATED_COST = 96, /* bytes of a lock's row beside its name */
+    /* Marked waiters that count against the entry together; fewer are always removed. */
+    CHARGED_WAITERS = VXC_MARK_STEP_ITEMS + 1,
+};
 
 #define TEXT_TAKEN "cannot destroy a lock while it is held"
 
@@ -176,8 +180,8 @@ static void hold(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t session, u
 }
 
 /* Gives a free lock to the first live waiter. Those of a session that is ending leave the queue
- * here; its end finds them gone. After one step's worth of marked ones, the lock stays free until
- * the next change of its queue, which their removal causes at the latest. */
+ * here; its end finds them gone. If the marked ones are too many for the entry, the lock stays free
+ * until the next change of its queue, which their removal causes at the latest. */
 static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     unsigned marked = 0;
@@ -186,7 +190,8 @@ static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
         struct vxc_result outcome = {.found = true, .index = fsm->index};
         struct vxc_waiter waiter;
 
-        if (vxc_session_is_marked(fsm, lock->first.session) && marked++ == VXC_MARK_STEP_ITEMS) {
+        if (vxc_session_is_marked(fsm, lock->first.session) && ++marked % CHARGED_WAITERS == 0 &&
+            !vxc_removal_fits(fsm, CHARGED_WAITERS)) {
             return;
         }
         if (!vxc_waiter_load_linked(

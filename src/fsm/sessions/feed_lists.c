@@ -7,6 +7,7 @@
 
 #include "base/planted.h"
 #include "fsm/memory.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/sessions/node_list.h"
 #include "fsm/sessions/registration.h"
 
@@ -109,6 +110,10 @@ bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_e
                                    uint32_t readers)
 {
     const struct vxc_node_list *nodes = vxc_node_list_find(fsm->nodes, event->namespace_id);
+
+    if (nodes == NULL) {
+        return true; /* the namespace was removed */
+    }
     const uint64_t behind = nodes->epoch - (uint64_t)event->number;
     const uint64_t count = event->count > nodes->count ? event->count : nodes->count;
     /* Nodes that have left since then are assumed to have ids as long as that of the event. */
@@ -124,6 +129,9 @@ struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, 
     const struct vxc_node_list *nodes = vxc_node_list_find(fsm->nodes, namespace_id);
 
     fsm->extra_work += vxc_node_list_view_at(nodes != NULL ? nodes : &none, epoch, buffer) / 16;
+    if (vxc_sessions_have_marks(fsm)) {
+        vxc_nodes_omit_marked(fsm, namespace_id, buffer);
+    }
     fsm->extra_work += buffer->size / VXC_WORK_UNIT_BYTES;
     return vxc_buffer_slice(buffer);
 }

@@ -30,6 +30,8 @@ bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vx
 /* The mark of a live session's registrations, whose `rows` are exactly those that it covers. NULL
  * if there is none. */
 struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t session);
+/* Removes the marked ones from an encoded list of node ids (node_registry.c). */
+void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_buffer *list);
 /* Removes the session's node entry now if it is marked. */
 void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session);
 

@@ -675,6 +675,25 @@ void vxc_node_registry_query(struct vxc_fsm *fsm, const struct vxc_command *quer
     }
 }
 
+void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_buffer *list)
+{
+    struct vxc_slice rest = vxc_slice(list->data + 4, list->size - 4);
+    struct vxc_slice node_id;
+    uint32_t count = 0;
+
+    list->size = 4;
+    while (vxc_list_next(&rest, &node_id) == 0) {
+        struct node_row row;
+
+        if (!row_get(fsm, namespace_id, node_id, &row) || !vxc_node_is_marked(fsm, row.session)) {
+            memmove(list->data + list->size, node_id.data - 4, 4 + node_id.size);
+            list->size += 4 + node_id.size;
+            count++;
+        }
+    }
+    vxc_store_u32(list->data, count);
+}
+
 enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
                                         bool (*is_alive)(void *data, uint64_t session), void *data)
 {

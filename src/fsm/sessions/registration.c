@@ -59,6 +59,19 @@ int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_
     return 0;
 }
 
+size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, size_t growth)
+{
+    const struct vxc_address_edit *edit = fsm->address;
+    struct vxc_buffer list = {0};
+    size_t size = edit->view_size;
+
+    if (size + growth > VXC_ADDRESS_VIEW_SIZE_MAX && vxc_sessions_have_marks(fsm)) {
+        size = vxc_registration_view(fsm, namespace_id, vxc_buffer_slice(&edit->name), &list).size;
+        vxc_buffer_free(&list);
+    }
+    return size;
+}
+
 /* ---- commands ---- */
 
 /* Adds or removes a registration at the open address. */
@@ -68,7 +81,7 @@ static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, co
                                           .seq = (uint64_t)command->a,
                                           .node_id = command->key,
                                           .data = command->value};
-    size_t size = fsm->address->view_size + vxc_address_item_size(item.node_id, item.data);
+    size_t size = vxc_address_item_size(item.node_id, item.data);
     struct vxc_address_item old;
     struct vxc_row_key key;
     bool exists, is_visible;
@@ -83,7 +96,8 @@ static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, co
         }
         return 0;
     }
-    size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
+    size += vxc_registration_list_size(fsm, command->namespace_id, size);
+    size -= is_visible ? vxc_address_item_size(old.node_id, old.data) : 0;
     rv = vxc_registration_check_limits(fsm, item.session,
                                        !is_visible || old.session != item.session, size, text);
     if (rv == 0 && !vxc_usage_fits(fsm, command->namespace_id,

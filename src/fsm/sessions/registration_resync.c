@@ -7,6 +7,7 @@
 #include "fsm/memory.h"
 #include "fsm/sessions/format1.h"
 #include "fsm/sessions/marked_sessions.h"
+#include "fsm/sessions/registration.h"
 #include "fsm/task.h"
 #include "fsm/usage.h"
 
@@ -144,6 +145,14 @@ static void close_address(struct vxc_fsm *fsm, struct resync *r)
     vxc_address_close(fsm);
 }
 
+static size_t visible_size(struct vxc_fsm *fsm, struct vxc_slice key,
+                           const struct vxc_address_item *item)
+{
+    return vxc_registration_is_marked(fsm, item->session, key)
+               ? 0
+               : vxc_address_item_size(item->node_id, item->data);
+}
+
 /* Removes a registration of the session at the open address, unless it is wanted. */
 static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
 {
@@ -160,7 +169,7 @@ static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_sl
         return;
     }
     if (r->phase == CHECK) {
-        r->view_size -= vxc_address_item_size(item.node_id, item.data);
+        r->view_size -= visible_size(fsm, key, &item);
         r->growth -= vxc_address_item_cost(fsm, &item);
     } else {
         vxc_address_remove(fsm, key, &item);
@@ -179,7 +188,7 @@ static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_w
     exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
     if (r->phase == CHECK) {
         r->view_size += vxc_address_item_size(add->node_id, add->data);
-        r->view_size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
+        r->view_size -= exists ? visible_size(fsm, vxc_row_key_slice(&key), &old) : 0;
         r->growth +=
             vxc_address_item_cost(fsm, &item) - (exists ? vxc_address_item_cost(fsm, &old) : 0);
     } else {
@@ -192,10 +201,13 @@ static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice 
     const struct vxc_address_edit *edit = vxc_address_open(fsm, r->wanted.namespace_id, name);
 
     r->code = vxc_registration_check_clash(edit->clash, &r->text);
-    r->view_size = edit->view_size;
+    r->view_size = r->phase == CHECK
+                       ? vxc_registration_list_size(fsm, r->wanted.namespace_id, r->request.size)
+                       : 0;
     vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                    vxc_row_key_slice(&edit->key));
-    r->owned.more = edit->count > 0 && !r->marks; /* saves the scan for a new address */
+    /* A new address needs no scan, and a mark takes care of the unwanted ones. */
+    r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->marks);
 }
 
 static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)

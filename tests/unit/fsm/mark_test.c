@@ -2,7 +2,9 @@
 #include "harness.h"
 
 #include "fsm/expiry.h"
+#include "fsm/feed.h"
 #include "fsm/reclaim.h"
+#include "fsm/sessions/address.h"
 
 #include <stdio.h>
 
@@ -393,6 +395,91 @@ static void marked_events_are_not_replayed_to_a_later_watch(void **state)
     assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 1);
 }
 
+static const char *large_data(void)
+{
+    static char data[VXC_ADDRESS_VIEW_SIZE_MAX / MANY - 100];
+
+    return memset(data, 'd', sizeof data - 1);
+}
+
+/* Returns a session whose registrations nearly fill the address "a". */
+static uint64_t fill_address(struct harness *h)
+{
+    const uint64_t session = open_session(h, "c");
+
+    for (int seq = 0; seq < MANY; seq++) {
+        assert_true(add_registration(h, session, "a", "old", seq, large_data())->found);
+    }
+    return session;
+}
+
+static void resync(struct harness *h, uint64_t session, uint32_t count)
+{
+    struct vxc_command add = fixture_command(VXC_OP_REGISTRATION_ADD, "a", "new", large_data());
+    struct vxc_buffer list = {0}, item = {0};
+
+    assert_int_equal(vxc_buffer_put_u32(&list, count), 0);
+    for (add.a = 0; add.a < count; add.a++) {
+        vxc_buffer_clear(&item);
+        assert_int_equal(vxc_command_encode(&add, &item), 0);
+        assert_int_equal(vxc_buffer_put_bytes(&list, vxc_buffer_slice(&item)), 0);
+    }
+    assert_true(run_as(h, session,
+                       (struct vxc_command){.op = VXC_OP_REGISTRATION_RESYNC,
+                                            .value = vxc_buffer_slice(&list)})
+                    ->found);
+    assert_int_equal(ask(h, VXC_OP_REGISTRATION_GET, "a", NULL)->number, count);
+    vxc_buffer_free(&item);
+    vxc_buffer_free(&list);
+}
+
+static void a_resync_that_marks_is_judged_by_its_result(void **state)
+{
+    struct harness *h = *state;
+
+    resync(h, fill_address(h), MANY / 2);
+    fixture_reclaim(&h->f);
+    assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 1 + MANY / 2);
+}
+
+static void marked_registrations_do_not_fill_an_address(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t next = open_session(h, "next");
+
+    (void)close_session(h, fill_address(h));
+    resync(h, next, MANY - 1);
+    assert_int_equal(add_registration(h, next, "a", "old", 0, large_data())->code, 0);
+    assert_int_equal(add_registration(h, next, "a", "old", 1, large_data())->code, VXC_ELIMIT);
+}
+
+static void the_list_of_a_join_has_no_marked_node(void **state)
+{
+    struct harness *h = *state;
+    struct vxc_buffer list = {0};
+    char ids[32];
+
+    (void)close_session(h, open_large(h, "old"));
+    const uint64_t epoch = (uint64_t)join(h, open_session(h, "c"), "new", NULL)->number;
+
+    assert_string_equal(joined(vxc_fsm_members_at(h->f.fsm, 0, epoch, &list), ids, sizeof ids),
+                        "new");
+    vxc_buffer_free(&list);
+}
+
+static void a_lock_with_only_marked_waiters_is_free(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t crowd = open_session(h, "crowd");
+
+    for (unsigned i = 1; i <= MANY; i++) {
+        (void)acquire(h, crowd, "l", i, -1);
+    }
+    (void)close_session(h, crowd);
+    vxc_fsm_limit_removal(h->f.fsm, VXC_REMOVAL_ITEMS_PER_ENTRY);
+    assert_true(acquire(h, open_session(h, "next"), "l", 1, 0)->found);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, setup, harness_teardown)
 
 int main(void)
@@ -411,6 +498,10 @@ int main(void)
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),
         test(a_node_that_has_left_can_return_before_the_removal),
         test(marked_events_are_not_replayed_to_a_later_watch),
+        test(a_resync_that_marks_is_judged_by_its_result),
+        test(marked_registrations_do_not_fill_an_address),
+        test(the_list_of_a_join_has_no_marked_node),
+        test(a_lock_with_only_marked_waiters_is_free),
         test(a_marked_node_does_not_keep_the_next_from_being_first),
     };
 

@@ -2,6 +2,7 @@
 #include "harness.h"
 
 #include "fsm/limit.h"
+#include "fsm/sessions/watch_internal.h"
 
 #include <stdio.h>
 
@@ -187,6 +188,15 @@ static void a_removed_namespace_leaves_nothing_and_takes_no_write(void **state)
     }
 }
 
+static void a_queued_event_of_a_removed_namespace_is_skipped(void **state)
+{
+    struct harness *h = *state;
+    const struct vxc_event event = {.namespace_id = ensure(h, "shop"), .kind = VXC_WATCH_MEMBERS};
+
+    assert_true(remove_namespace(h, "shop")->found);
+    assert_true(vxc_member_list_is_superseded(h->f.fsm, &event, 1));
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
 
 int main(void)
@@ -196,6 +206,7 @@ int main(void)
         test(watchers_learn_of_the_destroy_of_a_vanished_object),
         test(an_object_that_another_client_has_created_stays),
         test(a_prune_destroys_the_empty_objects_of_one_namespace),
+        test(a_queued_event_of_a_removed_namespace_is_skipped),
         test(a_namespace_in_use_is_not_removed),
         test(a_removed_namespace_leaves_nothing_and_takes_no_write),
     };
