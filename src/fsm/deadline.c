@@ -242,10 +242,13 @@ static void reap_collected(struct vxc_fsm *fsm)
     struct vxc_slice key, body;
 
     while (vxc_list_next(&rest, &key) == 0 && vxc_deadline_decode(key, &deadline)) {
-        if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
-            continue; /* withdrawn by what was reaped before it */
-        }
         vxc_buffer_clear(&fsm->scratch);
+        if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
+            vxc_lock_wait_catch_up(fsm, deadline.row);
+        }
+        if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
+            continue; /* withdrawn by a grant, or by what was reaped before it */
+        }
         fsm->time_ms = vxc_max_u64(fsm->time_ms, deadline.due_ms);
         if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
             remove_row(fsm, key, 0);

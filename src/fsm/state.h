@@ -411,6 +411,8 @@ void vxc_map_entry_announce(struct vxc_fsm *fsm, struct vxc_slice row_key);
 bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 /* Times a waiter out; its deadline is already removed. */
 void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
+/* Precedes that: releases the waiter's lock if its holder is marked, which may grant it instead. */
+void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key);
 
 /* ---- events (watch.c): watches, the ring of data events, the rows of state events ---- */
 

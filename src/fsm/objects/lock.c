@@ -240,21 +240,29 @@ static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
     lock_settle(fsm, lock);
 }
 
-/* Loads the lock of a command, which a marked session then no longer holds. Its id is 0 if it does
- * not exist. */
-static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *command,
-                            struct vxc_lock *lock)
+/* Passes a lock on if a marked session is all that keeps it from its waiters. False if none is. */
+static bool pass_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
-    if (!vxc_lock_load(fsm, command->namespace_id, command->name, lock) || lock->id == UINT64_MAX ||
-        !vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
-        return;
+    if (!vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
+        return false;
     }
     if (lock->holder != 0) {
         release(fsm, lock);
     } else {
         lock_settle(fsm, lock);
     }
-    (void)vxc_lock_load(fsm, command->namespace_id, command->name, lock);
+    return true;
+}
+
+/* Loads the lock of a command, which a marked session then no longer holds. Its id is 0 if it does
+ * not exist. */
+static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_lock *lock)
+{
+    if (vxc_lock_load(fsm, command->namespace_id, command->name, lock) && lock->id != UINT64_MAX &&
+        pass_marked(fsm, lock)) {
+        (void)vxc_lock_load(fsm, command->namespace_id, command->name, lock);
+    }
 }
 
 static void give_birth(struct vxc_fsm *fsm, struct vxc_lock *lock)
@@ -587,6 +595,23 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
 }
 
 /* ---- what happens without a command of the holder ---- */
+
+void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
+    struct vxc_slice body;
+    struct vxc_waiter waiter;
+    struct vxc_lock lock;
+
+    if (!vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || VXC_PLANTED(wait_times_out_on_marked_holder) ||
+        vxc_table_get(fsm->table, VXC_DB_LOCKS, row_key, &body) != 0 ||
+        vxc_waiter_decode(row_key, body, &waiter) != 0) {
+        return;
+    }
+    lock.key = waiter.lock_key;
+    if (vxc_lock_load_row(fsm, &lock)) {
+        (void)pass_marked(fsm, &lock);
+    }
+}
 
 void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
 {

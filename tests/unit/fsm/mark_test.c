@@ -321,6 +321,21 @@ static void a_successor_takes_over_ahead_of_the_removal(void **state)
     assert_int_equal(ask(h, VXC_OP_LOCK_LIST, NULL, NULL)->number, 2);
 }
 
+static void a_wait_does_not_time_out_on_a_marked_holder(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_large(h, "n");
+    const uint64_t waiter = open_session(h, "waiter");
+
+    (void)acquire(h, waiter, "l00099", 1, 100);
+    (void)close_session(h, session);
+    harness_forget(h);
+    fixture_pass_time(&h->f, 100);
+    assert_int_equal(h->event_count, 1);
+    assert_int_equal(h->events[0].type, VXC_EVENT_LOCK_GRANTED);
+    assert_int_equal(count_rows(h, VXC_DB_DEADLINES, ""), 0);
+}
+
 static void many_marked_waiters_delay_a_grant_but_keep_the_order(void **state)
 {
     struct harness *h = *state;
@@ -495,6 +510,7 @@ int main(void)
         test(the_deadlines_of_a_cleared_map_are_removed_before_they_are_due),
         test(a_large_session_ends_at_once_and_its_node_leaves_last),
         test(a_successor_takes_over_ahead_of_the_removal),
+        test(a_wait_does_not_time_out_on_a_marked_holder),
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),
         test(a_node_that_has_left_can_return_before_the_removal),
         test(marked_events_are_not_replayed_to_a_later_watch),

@@ -201,7 +201,9 @@ void model_drop_locks_of(struct model *m, uint64_t session)
 void model_expire_waits(struct model *m)
 {
     for (unsigned i = m->lock_count; i-- > 0;) {
-        for (unsigned w = m->locks[i].waiter_count; w-- > 0;) {
+        const unsigned granted = m->locks[i].holder == 0; /* its holder is marked */
+
+        for (unsigned w = m->locks[i].waiter_count; w-- > granted;) {
             if (m->locks[i].waiters[w].due_ms <= m->stamp_ms) {
                 struct waiter waiter = take_waiter(&m->locks[i], w);
                 tell_waiter(m, &waiter, (struct vxc_result){.code = VXC_ETIMEOUT});

@@ -702,6 +702,9 @@ static void check_entry(struct world *w, struct vxc_slice entry)
             w->spaces[1 + roll(w, 2)] = (uint64_t)real.number;
         }
     }
+    if (head.count == 0) {
+        report_grants(w, 0);
+    }
     assert_int_equal(answers.size, 0);
 }
 
