@@ -1,5 +1,6 @@
 #include "commits.h"
 
+#include "base/order.h"
 #include "consensus/replica_internal.h"
 #include "witness.h"
 #include "world.h"
@@ -98,14 +99,27 @@ void commits_check_turn(struct node *node, uint64_t wait_ms)
     }
 }
 
+/* The role moves only to a voter whose recent commits were clearly faster than the hang is long. */
+static uint64_t handover_ms(const struct vxc_replica *replica)
+{
+    uint64_t ms = VXC_STATE_STALL_MS_MIN;
+
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        ms = vxc_max_u64(ms,
+                         (uint64_t)VXC_HANDOVER_SPEEDUP_MIN * replica->peers[i]->report.commit_ms);
+    }
+    return ms;
+}
+
 void commits_check_failover(struct world *world)
 {
-    const uint64_t limit_ms = VXC_STATE_STALL_MS_MIN + FAILOVER_MS;
     struct node *primary = node_primary(world);
 
     if (primary == NULL || vxc_engine_is_alone(primary->replica->engine)) {
         return;
     }
+    const uint64_t limit_ms = handover_ms(primary->replica) + FAILOVER_MS;
+
     stall(primary, limit_ms);
     checkpoint(primary);
     while (commits_are_stalled(primary) &&
