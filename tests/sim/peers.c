@@ -262,7 +262,7 @@ static void close_way(struct link *link)
     link->open = false;
     link->number++;
     link->under_way = 0;
-    link->busy_ns = 0;
+    link->busy_ns = link->latest_ns = 0;
     link->has_part = false;
     link->swallowed = false;
     link->gone_told = false;
