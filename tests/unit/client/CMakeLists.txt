@@ -34,8 +34,10 @@ vxc_test(client search LINK vxc_client)
 vxc_test(client search_scenario NO_TSAN SOURCES network.c LINK vxc_client
     -Wl,--wrap=vxc_clock_system,--wrap=vxc_address_connect,--wrap=vxc_connect_result
     -Wl,--wrap=vxc_lookup_begin,--wrap=vxc_lookup_is_over,--wrap=vxc_lookup_end)
-target_compile_definitions(client_search_scenario_test PRIVATE
-    VXC_TESTS_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios/search")
+if(TARGET client_search_scenario_test)
+    target_compile_definitions(client_search_scenario_test PRIVATE
+        VXC_TESTS_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios/search")
+endif()
 vxc_test(client token_file LINK vxc_client)
 vxc_test(client client LINK vxc_client)
 vxc_test(client header LINK vxc_client)
