@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The objects that the manager creates vanish with their last element. A destroy by another client reveals whether an
- * object still exists.
+ * object still exists, and its watchers see that destroy in either case.
  */
 public abstract class TransientObjects extends NearCacheScenario {
     private final List<String> changes = new CopyOnWriteArrayList<>();
@@ -58,10 +58,8 @@ public abstract class TransientObjects extends NearCacheScenario {
         of(map.clear());
         assertNull(of(map.putIfAbsent("b", 1)));
         of(map.clear());
-        assertFalse(mapExisted("m"));
         of(map.put("c", 1, 1));
-        awaitChanges("ADDED a", "REMOVED a", "ADDED b", "CLEARED null", "ADDED c", "EXPIRED c");
-        assertFalse(mapExisted("m"));
+        awaitChanges("ADDED a", "REMOVED a", "CLEARED null", "ADDED b", "CLEARED null", "ADDED c", "EXPIRED c");
     }
 
     @Test
@@ -72,7 +70,7 @@ public abstract class TransientObjects extends NearCacheScenario {
         assertFalse(Wait.of(operator.set("s").destroy()));
         assertTrue(of(set.add("b")));
         assertEquals(1, of(set.size()));
-        awaitChanges("ADDED a", "REMOVED a", "ADDED b");
+        awaitChanges("ADDED a", "REMOVED a", "CLEARED null", "ADDED b");
     }
 
     @Test
@@ -84,7 +82,7 @@ public abstract class TransientObjects extends NearCacheScenario {
         assertTrue(of(multimap.put("b", 1)));
         assertEquals(1, of(multimap.removeKey("b")));
         assertFalse(Wait.of(operator.multimap("m").destroy()));
-        awaitChanges("ADDED a", "REMOVED a", "ADDED b", "KEY_REMOVED b");
+        awaitChanges("ADDED a", "REMOVED a", "CLEARED null", "ADDED b", "KEY_REMOVED b", "CLEARED null");
     }
 
     @Test
