@@ -119,8 +119,14 @@ static void on_full_bandwidth(struct world *world, void *subject, uint64_t numbe
 {
     struct node *node = subject;
 
-    (void)world, (void)number;
+    (void)number;
     node->disk_bytes_per_s = node->link_bytes_per_s = node->disk_busy_ns = 0;
+    /* The arrival of queued messages cannot be advanced, and the fault must not outlast the run. */
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        if (world->links[node->id][id].busy_ns > world->now_ns + 5 * SIM_S) {
+            peers_break(world, node->id, id);
+        }
+    }
 }
 
 static void limit_bandwidth(struct world *world, struct node *node)
