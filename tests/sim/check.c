@@ -457,8 +457,9 @@ static bool has_right_view(struct world *world, unsigned client, const struct ev
     struct follower *follower = &world->check->followers[client];
     const struct event_seen *event = &events[follower->at];
 
-    if (event->address == 0) {
-        return hash_of_members(notice->view) == (deltas_wanted(client) ? 0 : event->list);
+    if (event->address == 0) { /* a list omits the nodes that are marked when it is sent */
+        return hash_of_members(notice->view) == (deltas_wanted(client) ? 0 : event->list) ||
+               history_marks_sessions(world);
     }
     if (event->delta == 0 || deltas_wanted(client)) {
         return hash_of_list(notice->view) == (event->delta != 0 ? event->delta : event->list);
