@@ -366,7 +366,7 @@ static bool has_found(struct world *w, struct client *c)
 static void a_new_primary_holds_only_the_reads_of_overdue_entries(void **state)
 {
     struct world *w = *state;
-    struct client c;
+    static struct client c; /* the teardown closes it after a failure */
 
     client_open(w, &c);
     owe_events(w);
@@ -399,14 +399,13 @@ static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
     struct world *w = *state;
     struct vxc_command put = fixture_command(VXC_OP_MULTIMAP_PUT, "mm", "k", NULL);
     struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
+    unsigned value[1000] = {0};
     struct client c;
 
     vxc_fsm_limit_removal(w->state.fsm, 1);
     client_open(w, &c);
-    for (unsigned i = 0; i < 100; i++) {
-        const unsigned value[1000] = {i};
-
-        put.value = vxc_slice(value, sizeof value);
+    put.value = vxc_slice(value, sizeof value);
+    for (value[0] = 0; value[0] < 100; value[0]++) {
         (void)fixture_run(&w->state, &put);
     }
     (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_LIMIT_SET,
