@@ -79,6 +79,11 @@ int vxc_ephemeral_check(struct vxc_slice patterns, const char **text)
     return rest.size == 0 ? 0 : VXC_EINVAL;
 }
 
+static bool is_prefix(struct vxc_slice pattern)
+{
+    return pattern.data[pattern.size - 1] == '*';
+}
+
 /* ---- formats 5 and 6: one object after the other ---- */
 
 static void destroy(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
@@ -132,7 +137,7 @@ static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
         *result = sweep->result;
         return true;
     }
-    if (pattern.data[pattern.size - 1] != '*') {
+    if (!is_prefix(pattern)) {
         destroy(fsm, sweep, pattern);
     } else if (!destroy_page(fsm, sweep, vxc_slice(pattern.data, pattern.size - 1))) {
         return false;
@@ -146,11 +151,6 @@ static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
 }
 
 /* ---- from format 7 on: the events first, then a mark for each prefix ---- */
-
-static bool is_prefix(struct vxc_slice pattern)
-{
-    return pattern.data[pattern.size - 1] == '*';
-}
 
 static bool matches(struct vxc_slice patterns, struct vxc_slice name)
 {

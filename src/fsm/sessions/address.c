@@ -241,7 +241,7 @@ static bool read_items(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_
     for (; i < count && vxc_table_scan_next(scan, &key, &body) &&
            vxc_address_key_of(key).size != key.size && item_decode(body, &item);
          i++) {
-        if (vxc_sessions_have_marks(fsm) && vxc_registration_is_marked(fsm, item.session, key)) {
+        if (vxc_registration_is_marked(fsm, item.session, key)) {
             continue;
         }
         places[shown] =
@@ -303,8 +303,11 @@ bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct
     struct vxc_row_key header;
     bool is_marked = true;
 
-    if (!vxc_sessions_have_marks(fsm) || vxc_address_key_of(key).size != key.size) {
-        return vxc_sessions_have_marks(fsm) && item_is_marked(fsm, key, body);
+    if (!vxc_sessions_have_marks(fsm)) {
+        return false;
+    }
+    if (vxc_address_key_of(key).size != key.size) {
+        return item_is_marked(fsm, key, body);
     }
     vxc_row_key_set(&header, key);
     scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&header),

@@ -155,6 +155,9 @@ void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t id, uint8_t flags)
 
 bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
+    if (!vxc_sessions_have_marks(fsm)) {
+        return false;
+    }
     const struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
 
     return vxc_session_is_marked(fsm, session) ||

@@ -20,7 +20,7 @@ static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *sess
     for (const struct vxc_watch *watch = LIST_FIRST(&session->watches.list); watch != NULL;
          watch = LIST_NEXT(watch, of_session)) {
         const struct vxc_topic *topic = watch->topic;
-        const struct vxc_topic *object = topic->object != NULL ? topic->object : topic;
+        const struct vxc_topic *object = vxc_topic_object(watch->topic);
         struct vxc_holding holding = {"a watch", VXC_LEVEL_READ, topic->namespace_id, {NULL, 0}};
 
         if (!vxc_watch_is_of_state(topic->kind)) {

@@ -63,6 +63,12 @@ void vxc_topics_deinit(struct vxc_topics *topics); /* after all were released */
 struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
                                  const struct vxc_topic *after);
 
+/* The topic of the whole object. */
+static inline struct vxc_topic *vxc_topic_object(struct vxc_topic *topic)
+{
+    return topic->object != NULL ? topic->object : topic;
+}
+
 static inline bool vxc_watch_is_of_state(enum vxc_watch_kind kind)
 {
     return kind == VXC_WATCH_MEMBERS || kind == VXC_WATCH_REGISTRATIONS;

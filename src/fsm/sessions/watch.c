@@ -83,7 +83,7 @@ static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const str
     watch->detail = row->detail;
     watch->topic =
         vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
-    (watch->topic->object != NULL ? watch->topic->object : watch->topic)->since_ms = row->since_ms;
+    vxc_topic_object(watch->topic)->since_ms = row->since_ms;
     LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
     LIST_INSERT_HEAD(&own->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
@@ -375,8 +375,7 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     struct vxc_watch_set *set = fsm->watches;
     uint64_t namespace_id = watch->topic->namespace_id;
     bool was_state = vxc_watch_is_of_state(watch->topic->kind);
-    const struct vxc_topic *object =
-        watch->topic->object != NULL ? watch->topic->object : watch->topic;
+    const struct vxc_topic *object = vxc_topic_object(watch->topic);
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
 
