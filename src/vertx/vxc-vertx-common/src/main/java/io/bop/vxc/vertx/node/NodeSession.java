@@ -1,7 +1,6 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.ClientListener;
-import io.bop.vxc.NodeView;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcOptions;
@@ -129,8 +128,8 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         ManagedServer server = node.server.get();
         LongFunction<CompletionStage<Void>> enter = session -> {
             events().sessionOpened();
-            return server == null ? enter(session, Supplier::get) : node.server.expireDeparted(client)
-                    .thenComposeAsync(done -> enter(session, Supplier::get), node.dispatcher);
+            return server == null ? start(session) : node.server.expireDeparted(client)
+                    .thenComposeAsync(done -> start(session), node.dispatcher);
         };
         return new JoinAttempts(config, log, client, server, this::isJoining, enter).run(at, node.server.startMs());
     }
@@ -152,16 +151,26 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         return lifecycle.state() == Lifecycle.State.JOINING;
     }
 
+    /**
+     * Only a node that is starting may destroy the ephemeral state: one that rejoins still depends on it. This precedes
+     * the watches, which a namespace at its byte limit rejects. The second join then only returns the view.
+     */
+    private CompletionStage<Void> start(long session) {
+        if (!isJoining() || config.ephemeral().isEmpty()) {
+            return enter(session, Supplier::get);
+        }
+        return new EphemeralStart(config, node.dispatcher, reason -> obstacle = reason)
+                .run(() -> client.nodes().start(node.id(), info(), obsoleteMap(session), config.ephemeral()))
+                .thenCompose(view -> enter(session, Supplier::get));
+    }
+
     private CompletionStage<Void> enter(long session, MemberWatch.Attempts attempts) {
-        // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
-        // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
-        // They also outlast a site failover, so that the verticles of nodes in the lost site are failed over.
         byte[] cluster = client.server().clusterId();
         epoch = client.epoch();
-        String obsoleteMap = Arrays.equals(cluster, clusterId) && session > id ? null : HaRegistry.MAP;
+        String obsoleteMap = obsoleteMap(session);
         CompletionStage<Void> addresses = node.registrations.sessionStarted();
         return new MemberWatch(node.registry(), node.sessions, node.members, node.directory, node.registrations::flush)
-                .start(attempts, () -> register(obsoleteMap))
+                .start(attempts, () -> node.registry().joinWithView(node.id(), info(), obsoleteMap))
                 .thenCompose(done -> {
                     clusterId = cluster;
                     id = session;
@@ -169,14 +178,17 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
                 });
     }
 
-    /** Only a node that is starting may destroy the ephemeral state: one that rejoins still depends on it. */
-    private CompletionStage<NodeView> register(String obsoleteMap) {
-        byte[] info = node.info() == null ? NO_INFO : NodeInfos.encode(node.info());
-        if (!isJoining() || config.ephemeral().isEmpty()) {
-            return node.registry().joinWithView(node.id(), info, obsoleteMap);
-        }
-        return new EphemeralStart(config, node.dispatcher, reason -> obstacle = reason)
-                .run(() -> client.nodes().start(node.id(), info, obsoleteMap, config.ephemeral()));
+    /**
+     * HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions. Restoring
+     * a snapshot twice repeats the cluster id, but session ids never decrease within one history. They also outlast a
+     * site failover, so that the verticles of nodes in the lost site are failed over.
+     */
+    private String obsoleteMap(long session) {
+        return Arrays.equals(client.server().clusterId(), clusterId) && session > id ? null : HaRegistry.MAP;
+    }
+
+    private byte[] info() {
+        return node.info() == null ? NO_INFO : NodeInfos.encode(node.info());
     }
 
     // ---- actions ----

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Proxy;
+import io.bop.vxc.testing.Users;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.node.ConnectionState;
@@ -66,6 +67,19 @@ public abstract class EphemeralState extends Scenario {
         assertKept(durable);
         durable.close();
         assertCleared(join(ephemeral(config(server))));
+    }
+
+    @Test
+    void theyDoNotKeepANodeOutOfAFullNamespace() {
+        Vxcd server = alone();
+        JsonObject shop = config(server).put("namespace", "shop");
+        Node first = join(shop.copy());
+        fill(first);
+        of(first.putting("run.jobs", "large", new byte[64 << 10]));
+        first.close();
+        new Users(folder, "--endpoints", server.endpoint()).vxc("limit", "set", "namespace-bytes", "shop", "64KiB");
+        failure(Node.joining(shop.copy()), 0, "ELIMIT", "namespace-bytes");
+        assertCleared(join(ephemeral(shop)));
     }
 
     /** The restarted server gives the dead node a full session timeout. It also lacks a third of its members. */
