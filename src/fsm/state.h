@@ -502,8 +502,8 @@ bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
  * last holder or waiter. */
 void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
 void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
-/* Destroys a counter without an event. False if it was absent. */
-bool vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
+/* Destroys a counter without an event. */
+void vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 /* For vxc_fsm_expect(): this counter will be looked up soon. */
 void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
 VXC_FSM_MODULE(lock)          /* also: vxc_lock_disown below */

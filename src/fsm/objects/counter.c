@@ -157,7 +157,7 @@ void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vx
     }
 }
 
-bool vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
+void vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
 {
     const struct vxc_command command = {.namespace_id = namespace_id, .name = name};
     struct vxc_result unused;
@@ -166,7 +166,6 @@ bool vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_s
     if (locate(fsm, &command, &place, &unused) && place.found) {
         remove_row(fsm, vxc_row_key_slice(&place.key), name);
     }
-    return place.found;
 }
 
 bool vxc_counter_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,

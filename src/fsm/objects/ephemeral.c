@@ -216,7 +216,7 @@ static void remove_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_s
             vxc_object_destroy(fsm, object);
         }
     }
-    (void)vxc_counter_remove(fsm, namespace_id, name);
+    vxc_counter_remove(fsm, namespace_id, name);
 }
 
 static bool mark_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
