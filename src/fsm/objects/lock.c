@@ -596,15 +596,21 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- what happens without a command of the holder ---- */
 
-void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key)
+static bool read_waiter(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_waiter *waiter)
 {
     struct vxc_slice body;
+
+    return vxc_table_get(fsm->table, VXC_DB_LOCKS, row_key, &body) == 0 &&
+           vxc_waiter_decode(row_key, body, waiter) == 0;
+}
+
+void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
     struct vxc_waiter waiter;
     struct vxc_lock lock;
 
     if (!vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || VXC_PLANTED(wait_times_out_on_marked_holder) ||
-        vxc_table_get(fsm->table, VXC_DB_LOCKS, row_key, &body) != 0 ||
-        vxc_waiter_decode(row_key, body, &waiter) != 0) {
+        !read_waiter(fsm, row_key, &waiter)) {
         return;
     }
     lock.key = waiter.lock_key;
@@ -617,12 +623,10 @@ void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
 {
     struct vxc_result outcome = {
         .code = VXC_ETIMEOUT, .text = "the wait for the lock timed out", .index = fsm->index};
-    struct vxc_slice body;
     struct vxc_waiter waiter;
     struct vxc_lock lock;
 
-    if (vxc_table_get(fsm->table, VXC_DB_LOCKS, row_key, &body) != 0 ||
-        vxc_waiter_decode(row_key, body, &waiter) != 0 || waiter.due_ms != due_ms) {
+    if (!read_waiter(fsm, row_key, &waiter) || waiter.due_ms != due_ms) {
         vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
         return;
     }
