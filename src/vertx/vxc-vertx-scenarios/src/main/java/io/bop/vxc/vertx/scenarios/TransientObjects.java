@@ -58,8 +58,11 @@ public abstract class TransientObjects extends NearCacheScenario {
         of(map.clear());
         assertNull(of(map.putIfAbsent("b", 1)));
         of(map.clear());
+        assertFalse(mapExisted("m"));
         of(map.put("c", 1, 1));
-        awaitChanges("ADDED a", "REMOVED a", "CLEARED null", "ADDED b", "CLEARED null", "ADDED c", "EXPIRED c");
+        awaitChanges("ADDED a", "REMOVED a", "CLEARED null", "ADDED b", "CLEARED null", "CLEARED null", "ADDED c",
+                "EXPIRED c");
+        assertFalse(mapExisted("m"));
     }
 
     @Test
