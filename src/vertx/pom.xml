@@ -46,14 +46,15 @@
     <junit.platform.version>1.14.0</junit.platform.version> <!-- must match junit.version -->
     <japicmp.version>0.26.1</japicmp.version>
     <junit4.version>4.13.2</junit4.version>
-    <vertx4.version>4.5.32</vertx4.version>
-    <vertx5.version>5.1.6</vertx5.version>
+    <vertx4.version>4.5.38</vertx4.version>
+    <vertx5.version>5.2.5</vertx5.version>
     <vertx5.next.version>5.2.4</vertx5.next.version> <!-- tried beside it; its vertx-web is not published yet -->
     <quarkus.version>3.33.2</quarkus.version> <!-- long-term support; it has Vert.x 4.5 -->
-    <vertx4.health.version>4.5.27</vertx4.health.version> <!-- newer ones are not published completely -->
-    <!-- the newest whose jar and tests are both published; 4.5.32 and 5.1.6 of it are not -->
+    <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
+    <vertx4.health.version>4.5.36</vertx4.health.version>
+    <vertx5.web.version>5.2.3</vertx5.web.version>
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
-    <vertx5.discovery.version>5.0.7</vertx5.discovery.version>
+    <vertx5.discovery.version>5.0.10</vertx5.discovery.version>
     <micrometer.version>1.17.0</micrometer.version>
     <assertj.version>3.27.7</assertj.version>
     <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->

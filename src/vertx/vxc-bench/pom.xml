@@ -27,7 +27,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${vertx4.version}</version>
+      <version>${vertx4.bench.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>

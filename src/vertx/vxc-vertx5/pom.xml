@@ -29,6 +29,17 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- dependencies of vertx-web that lag behind vertx-core as it does -->
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-eventbus-bridge-common</artifactId>
+        <version>${vertx5.web.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-bridge-common</artifactId>
+        <version>${vertx5.web.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -71,13 +82,13 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.web.version}</version>
       <scope>provided</scope> <!-- the Javadoc includes BopSessionStore -->
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.web.version}</version>
       <classifier>tests</classifier>
       <scope>test</scope>
     </dependency>

@@ -253,14 +253,14 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                     : ((VertxInternal) vertx).createEventLoopContext();
             Closeable hook = closed -> release.get().whenComplete((done, failure) -> closed.succeed());
             try {
-                deployment.addCloseHook(hook);
+                deployment.closeFuture().add(hook);
             } catch (IllegalStateException undeployed) {
                 // Only some releases throw this, so the check follows.
             }
             if (deployment.closeFuture().isClosed()) {
                 release.get();
             }
-            return () -> deployment.removeCloseHook(hook);
+            return () -> deployment.closeFuture().remove(hook);
         }
 
         @Override

@@ -19,13 +19,13 @@ import java.util.Map;
 /** Of Vert.x 5. */
 class SuiteCountsTest extends SuiteCounts {
     SuiteCountsTest() {
-        super(321, BopClusteredEventBusWithSSLTest.class, BopClusteredAsynchronousLockTest.class, suites());
+        super(322, BopClusteredEventBusWithSSLTest.class, BopClusteredAsynchronousLockTest.class, suites());
     }
 
     private static Map<Class<?>, Integer> suites() {
         Map<Class<?>, Integer> suites = new LinkedHashMap<>();
-        suites.put(BopClusteredEventBusTest.class, 112);
-        suites.put(BopClusteredEventBusWithSSLTest.class, 72);
+        suites.put(BopClusteredEventBusTest.class, 113);
+        suites.put(BopClusteredEventBusWithSSLTest.class, 73);
         suites.put(BopFaultToleranceTest.class, 1);
         suites.put(BopNodeInfoTest.class, 1);
         suites.put(BopClusteredAsyncMapTest.class, 107);
