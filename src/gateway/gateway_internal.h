@@ -62,6 +62,9 @@ struct vxc_grace {
     uint32_t expire_ms;   /* the grace period; 0 = none */
     uint32_t withdraw_ms; /* until its registrations are removed; 0 = never */
     bool spares_holder;   /* the grace period does not expire a session that holds a lock */
+    uint32_t mark_ms;     /* until its node's info is marked; 0 = it gets no marks */
+    bool is_outlasted;    /* the grace period has ended, and a lock has kept the session alive */
+    char mark;            /* the last one that was appended to the info; 0 = none */
 };
 
 /* A session as its lease keeper sees it. Legacy sessions may have several callers, others one. */
@@ -79,7 +82,7 @@ struct vxc_lease {
     bool legacy;
     bool skips_replay; /* the next resume gets a resync (backlog.c) */
     bool is_inherited; /* from an earlier primary, and not resumed since */
-    bool expiring;     /* an expiry or a withdrawal is proposed */
+    bool expiring;     /* an expiry, a withdrawal or a mark is proposed */
     /* The last check of what it owns, which a client could otherwise repeat at will. */
     struct {
         char *user; /* owned; NULL = there is no valid result */

@@ -10,7 +10,8 @@
  * A client may say that its session is to end soon after it has closed the connection, as the
  * system does for a process that was killed (close_grace_ms). Only this primary knows of it: a new
  * one waits for the whole timeout, until the session is resumed and says so again. The same holds
- * for the earlier withdrawal of its registrations, and for the exemption of a lock holder.
+ * for the earlier withdrawal of its registrations, for the exemption of a lock holder, and for the
+ * marks in its node's info, from which other clients learn of the close.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -19,6 +20,8 @@
 #include "gateway/gateway_internal.h"
 
 enum { LOOP_GAP_MS = 1000, LOOK_MS_MIN = 20, LOOK_MS_MAX = 1000 };
+/* The marks are white space, so that an info in JSON stays valid for clients that ignore them. */
+enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
 
 /* For how long the event loop has not run; 0 unless that is unusually long. */
 static uint64_t loop_gap_ms(const struct vxc_gateway *g, uint64_t now_ms)
@@ -170,7 +173,8 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     note_stall(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
     if (lease->callers == NULL && code == VXC_ECLOSED && !caller->waives_grace &&
-        (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0)) {
+        (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0 ||
+         lease->grace.mark_ms != 0)) {
         struct vxc_session_view view;
 
         /* The client cannot learn of a later grant unless it resumes the session. */
@@ -296,29 +300,73 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
 }
 
 /* After a failure, the next check of the leases retries. */
+static bool propose(struct vxc_gateway *g, struct vxc_lease *lease,
+                    const struct vxc_command *command, char mark)
+{
+    struct vxc_pending *r = vxc_calloc(1, sizeof *r);
+
+    if (r == NULL || vxc_replica_propose(g->options.replica, command, &r->proposal) != 0) {
+        vxc_free(r);
+        return false;
+    }
+    r->session = lease->session;
+    r->flags = (uint8_t)command->flags;
+    r->grace.mark = mark;
+    set_expiring(lease, true);
+    return true;
+}
+
 static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8_t flags)
 {
     const struct vxc_command expire = {
         .op = VXC_OP_SESSION_EXPIRE, .flags = flags, .a = (int64_t)lease->session};
-    struct vxc_pending *r = vxc_calloc(1, sizeof *r);
 
-    if (r == NULL || vxc_replica_propose(g->options.replica, &expire, &r->proposal) != 0) {
-        vxc_free(r);
-        return;
+    if (propose(g, lease, &expire, 0) && flags == 0) {
+        g->stats.sessions_silent_total++;
     }
-    r->session = lease->session;
-    r->flags = flags;
-    g->stats.sessions_silent_total += flags == 0;
-    set_expiring(lease, true);
 }
 
-/* The session still exists: it was spared, or the command did not reach the log. */
-static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, uint8_t flags, int code)
+/* Appends the mark to the info of the session's node. That is an ordinary write, so members and
+ * clients of every release can apply it. */
+static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char mark)
+{
+    struct vxc_command command = {.op = VXC_OP_NODE_GET, .namespace_id = lease->namespace_id};
+    struct vxc_session_view view;
+    struct vxc_result node = {0};
+    struct vxc_buffer info = {0};
+
+    if (!vxc_gateway_has_state(g) || !vxc_fsm_can_read(g->options.fsm, false) ||
+        vxc_fsm_session(g->options.fsm, lease->session, &view) != 0) {
+        return;
+    }
+    command.key = view.node_id;
+    vxc_fsm_query(g->options.fsm, &command, &node);
+    if (node.code != 0 || node.value.size == 0) {
+        lease->grace.mark = mark; /* there is nothing to mark */
+    } else if (vxc_buffer_append(&info, node.value.data, node.value.size) == 0 &&
+               vxc_buffer_append(&info, &mark, 1) == 0) {
+        command = (struct vxc_command){.op = VXC_OP_NODE_SET_INFO,
+                                       .namespace_id = lease->namespace_id,
+                                       .session = lease->session,
+                                       .value = vxc_buffer_slice(&info)};
+        (void)propose(g, lease, &command, mark);
+    }
+    vxc_buffer_free(&info);
+}
+
+/* The session still exists: it was marked or spared, or the command did not reach the log. */
+static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, const struct vxc_pending *r,
+                        int code)
 {
     if (code == 0) {
-        lease->grace.withdraw_ms = 0;
-        if (flags == VXC_COMMAND_SPARE_HOLDER) {
+        if (r->grace.mark != 0) {
+            lease->grace.mark = r->grace.mark;
+        } else {
+            lease->grace.withdraw_ms = 0;
+        }
+        if (r->flags == VXC_COMMAND_SPARE_HOLDER) {
             lease->grace.expire_ms = 0;
+            lease->grace.is_outlasted = true;
         }
         g->leases_due_ms = 0;
     }
@@ -335,7 +383,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
         vxc_check(lease->unsettled.count > 0);
         lease->unsettled.count--;
     } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
-        on_survival(g, lease, r->flags, result->code);
+        on_survival(g, lease, r, result->code);
     } else if (r->caller == NULL && r->flags == VXC_COMMAND_SPARE_HOLDER) {
         g->stats.sessions_silent_total += result->found;
     }
@@ -351,6 +399,8 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
         vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms, postponed_ms(g, lease));
     const uint64_t grace_ms = after_close_ms(lease, grace.expire_ms);
     const uint64_t withdraw_ms = after_close_ms(lease, grace.withdraw_ms);
+    const char mark = grace.is_outlasted ? MARK_OUTLASTED : MARK_CLOSED;
+    const uint64_t mark_ms = after_close_ms(lease, grace.mark == mark ? 0 : grace.mark_ms);
 
     note_stall(lease, now_ms);
     if (now_ms > silent_ms) {
@@ -360,7 +410,13 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
     } else if (now_ms > withdraw_ms) {
         propose_expiry(g, lease, VXC_COMMAND_WITHDRAW);
     } else {
-        return vxc_min_u64(silent_ms, vxc_min_u64(grace_ms, withdraw_ms)) - now_ms;
+        const uint64_t next_ms = vxc_min_u64(silent_ms, vxc_min_u64(grace_ms, withdraw_ms));
+
+        if (now_ms <= mark_ms) {
+            return vxc_min_u64(next_ms, mark_ms) - now_ms;
+        }
+        propose_mark(g, lease, mark);
+        return next_ms - now_ms;
     }
     return UINT64_MAX;
 }

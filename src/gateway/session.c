@@ -207,8 +207,10 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
     };
 
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
-    r->grace =
-        (struct vxc_grace){open->close_grace_ms, open->withdraw_ms, open->locks_outlast_grace};
+    r->grace = (struct vxc_grace){.expire_ms = open->close_grace_ms,
+                                  .withdraw_ms = open->withdraw_ms,
+                                  .spares_holder = open->locks_outlast_grace,
+                                  .mark_ms = open->mark_ms};
     vxc_pending_propose(r, &command);
 }
 
@@ -292,8 +294,10 @@ bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slic
 
 static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
 {
-    return (struct vxc_grace){resume->close_grace_ms, resume->withdraw_ms,
-                              resume->locks_outlast_grace};
+    return (struct vxc_grace){.expire_ms = resume->close_grace_ms,
+                              .withdraw_ms = resume->withdraw_ms,
+                              .spares_holder = resume->locks_outlast_grace,
+                              .mark_ms = resume->mark_ms};
 }
 
 /* Who asks for his session lives. True: its expiry is not under way, nor will it be soon. */

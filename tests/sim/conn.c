@@ -350,8 +350,8 @@ static void deliver(struct vxc_conn *conn)
         if (conn->client == NULL) {
             conn->peer.on_request(conn->peer.data, &frame, progress_of(conn->node));
         } else if (frame.kind == VXC_KIND_SESSION_OPEN || frame.kind == VXC_KIND_SESSION_RESUME) {
-            /* The C client leaves the last two fields 0: withdraw_ms and locks_outlast_grace. */
-            uint8_t *fields = conn->in.data + conn->taken + frame.size - (4 + 1);
+            /* The C client leaves the last fields 0: withdraw_ms, locks_outlast_grace, mark_ms. */
+            uint8_t *fields = conn->in.data + conn->taken + frame.size - (4 + 1 + 4);
 
             vxc_store_u32(fields, conn->client->withdraw_ms);
             fields[4] = conn->client->withdraw_ms != 0;

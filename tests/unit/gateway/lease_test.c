@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-enum { TIMEOUT_MS = 10000, GRACE_MS = 500, WITHDRAW_MS = 200 };
+enum { TIMEOUT_MS = 10000, GRACE_MS = 500, WITHDRAW_MS = 200, MARK_MS = 300 };
 enum { PARKING = 8, RENEWALS = 64, SHARED_LOCKS = 1024, CLOSING = 2048 }; /* features */
 
 static void pass(struct world *w, uint64_t ms)
@@ -37,6 +37,7 @@ static uint64_t open_session(struct world *w, struct client *c, uint64_t feature
     m.session_open.close_grace_ms = GRACE_MS;
     if ((features & SHARED_LOCKS) != 0) {
         m.session_open.withdraw_ms = WITHDRAW_MS;
+        m.session_open.mark_ms = MARK_MS;
         m.session_open.locks_outlast_grace = true;
     }
     id = client_send(c, &m);
@@ -363,6 +364,91 @@ static void a_resume_follows_a_withdrawal_in_flight(void **state)
     client_close(&c);
 }
 
+/* Opens a holder whose node has the info "i". */
+static uint64_t open_node(struct world *w, struct client *c)
+{
+    const uint64_t session = open_holder(w, c);
+    struct vxc_message join = message_of(VXC_KIND_NODE_JOIN);
+
+    join.node_join.node_id = vxc_slice_of_string("a");
+    join.node_join.info = vxc_slice_of_string("i");
+    const uint32_t id = client_send(c, &join);
+
+    world_commit(w);
+    client_expect(c, id, VXC_KIND_MEMBERS_REPLY, &join);
+    return session;
+}
+
+static void expect_info_after(struct world *w, uint64_t ms, const char *expected)
+{
+    const struct vxc_command get = {.op = VXC_OP_NODE_GET, .key = vxc_slice_of_string("a")};
+    struct vxc_result node = {0};
+
+    for (uint64_t i = 0; i < ms; i += 100) {
+        pass(w, 100);
+        world_commit(w);
+    }
+    vxc_fsm_query(w->state.fsm, &get, &node);
+    assert_int_equal(node.code, 0);
+    assert_true(vxc_slice_equal(node.value, vxc_slice_of_string(expected)));
+}
+
+static void a_node_is_marked_after_the_close_and_after_the_grace_period(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    (void)open_node(w, &c);
+    expect_info_after(w, 2 * GRACE_MS, "i");
+    client_close(&c);
+    expect_info_after(w, MARK_MS, "i");
+    expect_info_after(w, GRACE_MS - MARK_MS, "i ");
+    expect_info_after(w, 200, "i \t");
+    expect_info_after(w, TIMEOUT_MS / 2, "i \t");
+    assert_int_equal(expiries(w), 0);
+}
+
+/* The client would otherwise consider itself present while the others take over its work. */
+static void a_resume_follows_a_mark_in_flight_and_prevents_the_next(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m;
+    struct client c;
+    const uint64_t session = open_node(w, &c);
+
+    client_close(&c);
+    expect_info_after(w, MARK_MS, "i");
+    pass(w, 100);
+    greet(w, &c, PARKING);
+    const uint32_t id = send_resume(&c, session);
+
+    pass(w, GRACE_MS);
+    client_expect_nothing(&c);
+    world_commit(w);
+    client_expect(&c, id, VXC_KIND_SESSION_REPLY, &m);
+    expect_info_after(w, 2 * GRACE_MS, "i ");
+    client_close(&c);
+}
+
+static void a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    const uint64_t session = open_node(w, &c);
+
+    client_close(&c);
+    expect_info_after(w, GRACE_MS + 100, "i ");
+    for (uint64_t ms = GRACE_MS + 100; ms < TIMEOUT_MS; ms += 100) {
+        pass(w, 100);
+        if (w->replica.proposal_count != 0) {
+            drop_last_proposal(w);
+        }
+    }
+    expect_info_after(w, 0, "i ");
+    pass(w, 1100);
+    assert_false(is_alive(w, session));
+}
+
 static void a_migration_is_announced_and_applies_to_open_sessions(void **state)
 {
     enum { MEMBERS = 4, UPGRADE_RETRY_MS = 5000 };
@@ -511,6 +597,9 @@ int main(void)
         TEST(a_holder_loses_only_its_registrations_until_its_timeout),
         TEST(a_lock_that_is_released_in_flight_spares_nothing),
         TEST(a_resume_follows_a_withdrawal_in_flight),
+        TEST(a_node_is_marked_after_the_close_and_after_the_grace_period),
+        TEST(a_resume_follows_a_mark_in_flight_and_prevents_the_next),
+        TEST(a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry),
         TEST(a_migration_is_announced_and_applies_to_open_sessions),
         TEST(a_stopping_node_starts_no_grace_period),
         TEST(a_step_down_is_announced_before_its_redirects),

@@ -63,6 +63,15 @@ public interface ClientListener {
     default void registrationsWithdrawn() {
     }
 
+    /**
+     * Called with true when a closed connection would put the session {@linkplain VxcClient#doubtAhead in doubt} if a
+     * lock did not {@linkplain VxcOptions#locksOutlastGrace keep it alive}, and with false when it is resumed.
+     *
+     * @hidden
+     */
+    default void graceEnding(boolean ending) {
+    }
+
     /** Called when events were missed, so watched data must be read again. Each watch is notified as well. */
     default void resync(long index) {
     }

@@ -30,6 +30,11 @@ final class Notices implements CoreListener {
     }
 
     @Override
+    public void graceEnding(boolean ending) {
+        client.tell(listener -> listener.graceEnding(ending));
+    }
+
+    @Override
     public void disconnected(String reason) {
         client.tell(listener -> listener.disconnected(reason));
     }

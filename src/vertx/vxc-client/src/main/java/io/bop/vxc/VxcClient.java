@@ -89,6 +89,7 @@ public final class VxcClient implements AutoCloseable {
         core.setTransientObjects(options.transientObjects);
         core.setKeepLostLocks(true); // each HeldLock decides
         core.setWithdrawMs(options.withdrawRegistrationsMs);
+        core.setMarkMs(options.markNodeMs);
         core.setLocksOutlastGrace(options.locksOutlastGrace);
         core.setMaxStalenessMs(options.maxStalenessMs);
         memory = options.memory == null ? new ClusterMemory() : options.memory;

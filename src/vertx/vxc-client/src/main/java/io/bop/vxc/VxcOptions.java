@@ -23,6 +23,7 @@ public final class VxcOptions {
     long pingIntervalMs = 20_000;
     long closeGraceMs;
     long withdrawRegistrationsMs;
+    long markNodeMs;
     boolean locksOutlastGrace;
     long maxStalenessMs;
     ClusterMemory memory; // null: the client has its own
@@ -51,6 +52,7 @@ public final class VxcOptions {
         pingIntervalMs = other.pingIntervalMs;
         closeGraceMs = other.closeGraceMs;
         withdrawRegistrationsMs = other.withdrawRegistrationsMs;
+        markNodeMs = other.markNodeMs;
         locksOutlastGrace = other.locksOutlastGrace;
         maxStalenessMs = other.maxStalenessMs;
         memory = other.memory;
@@ -130,6 +132,16 @@ public final class VxcOptions {
             throw new IllegalArgumentException("invalid withdrawal delay: " + delayMs + " ms");
         }
         this.withdrawRegistrationsMs = delayMs;
+        return this;
+    }
+
+    /**
+     * Sets the {@code mark_ms} of docs/reference/protocol.md. Default: 0, for no marks.
+     *
+     * @hidden
+     */
+    public VxcOptions markNodeMs(long delayMs) {
+        this.markNodeMs = delayMs;
         return this;
     }
 

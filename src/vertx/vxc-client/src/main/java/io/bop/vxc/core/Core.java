@@ -130,6 +130,11 @@ public final class Core {
         tellGrace();
     }
 
+    /** Sets how long after a closed connection the server marks the node's info. Call it before a session opens. */
+    public void setMarkMs(long ms) {
+        session.markMs = ms;
+    }
+
     /** Sets whether the grace period spares a session that holds a lock. Call it before a session is opened. */
     public void setLocksOutlastGrace(boolean outlast) {
         session.locksOutlastGrace = outlast;
@@ -447,7 +452,7 @@ public final class Core {
     /** Returns when {@link #tick} is next due, or {@code Long.MAX_VALUE} if it is not. */
     public long dueMs() {
         session.publish();
-        long dueMs = Math.min(requests.dueMs(), Math.min(session.openingDeadlineMs(), session.doubtMs()));
+        long dueMs = Math.min(requests.dueMs(), Math.min(session.openingDeadlineMs(), session.checkMs()));
         if (isReady()) {
             dueMs = Math.min(dueMs, Math.min(search.leaveMs(), membersDueMs));
         }

@@ -26,6 +26,11 @@ public interface CoreListener {
         // it happens only after Core.setWithdrawMs or Core.setLocksOutlastGrace
     }
 
+    /** See {@link io.bop.vxc.ClientListener#graceEnding}. */
+    default void graceEnding(boolean ending) {
+        // it happens only after Core.doubtAhead and Core.setLocksOutlastGrace
+    }
+
     /** The cluster has begun to deny this client. */
     default void denied(VxcException reason) {
         // calls fail with the same reason

@@ -25,11 +25,13 @@ final class Session {
     boolean keepLostLocks; // the application releases them
     boolean locksOutlastGrace; // requested from the server
     long withdrawMs; // how long its registrations outlive a closed connection; 0 = as long as it does
+    long markMs; // how long after a closed connection its node is marked; 0 = never
     private volatile boolean locksIgnoreClose; // the server honors locksOutlastGrace
     private boolean wanted; // to be opened or resumed when connected
     private boolean lost; // the server no longer has it
     private boolean closing; // by the application, so its end is not a loss
     private boolean doubtful; // reported as possibly expired
+    private boolean graceEnding; // reported as kept alive only by a lock
     private long id; // 0 = not open
     private long epoch; // in which it was last opened or resumed; 0 = not yet
     private byte[] secret = new byte[0];
@@ -73,6 +75,7 @@ final class Session {
         lost = false;
         closing = false;
         doubtful = false;
+        graceEnding = false;
         id = 0;
         epoch = 0;
         closeOrder = 0;
@@ -90,9 +93,9 @@ final class Session {
         requestedGraceMs = graceMs;
         requestedWithdrawMs = withdrawMs;
         return id == 0
-                ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs, withdrawMs, locksOutlastGrace)
+                ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs, withdrawMs, locksOutlastGrace, markMs)
                 : new Message(Kind.SESSION_RESUME, id, secret, cursor.resumeIndex(), graceMs, withdrawMs,
-                        locksOutlastGrace);
+                        locksOutlastGrace, markMs);
     }
 
     /** @throws VxcException EPROTO: the reply is invalid */
@@ -349,6 +352,10 @@ final class Session {
 
     private void renewFrom(long contactMs, long nowMs) {
         lease.renew(contactMs);
+        if (graceEnding && nowMs < lease.endMs(leaseMs, true)) {
+            graceEnding = false;
+            listener.graceEnding(false);
+        }
         if (doubtful && nowMs < lease.endMs(leaseMs, closeCounts())) {
             doubtful = false;
             listener.sessionConfirmed(id);
@@ -369,7 +376,15 @@ final class Session {
             publish();
             listener.sessionDoubtful(id);
             giveUpLocks(reason.get());
+        } else if (nowMs >= checkMs()) {
+            graceEnding = true;
+            listener.graceEnding(true);
         }
+    }
+
+    /** Returns when {@link #checkLease} next has something to report. */
+    long checkMs() {
+        return isOpen() && !doubtful && !graceEnding && graceMsMin != 0 ? lease.endMs(leaseMs, true) : doubtMs();
     }
 
     /** Whether a site failover has ended the session. It is still resumed, to get the reason from the server. */
@@ -378,7 +393,7 @@ final class Session {
     }
 
     /** Returns when the session becomes doubtful, or {@code Long.MAX_VALUE} if it already is or is not open. */
-    long doubtMs() {
+    private long doubtMs() {
         return isOpen() && !doubtful ? lease.endMs(leaseMs, closeCounts()) : Long.MAX_VALUE;
     }
 
@@ -455,7 +470,7 @@ final class Session {
     }
 
     boolean hasGrace() {
-        return isOpen() && (graceMs != 0 || withdrawMs != 0);
+        return isOpen() && (graceMs != 0 || withdrawMs != 0 || markMs != 0);
     }
 
     long safeGraceMs() {

@@ -115,12 +115,12 @@ public enum Kind {
     PRUNE_REPLY(115, REPLY, null, "index:U64 number:I64 next:OPT_BYTES"),
     NAMESPACE_REMOVE(116, WRITE, "truth_reply", "name:BYTES"),
     SESSION_OPEN(120, WRITE, "session_reply",
-            "timeout_ms:U32 name:BYTES close_grace_ms:U32 withdraw_ms:U32 locks_outlast_grace:BOOL"),
+            "timeout_ms:U32 name:BYTES close_grace_ms:U32 withdraw_ms:U32 locks_outlast_grace:BOOL mark_ms:U32"),
     SESSION_REPLY(121, REPLY, null,
             "index:U64 session:U64 secret:BYTES timeout_ms:U32 resumed:BOOL resync:BOOL withdrawn_index:U64"),
     SESSION_RESUME(122, WRITE, "session_reply",
-            "session:U64 secret:BYTES last_event_index:U64 close_grace_ms:U32 withdraw_ms:U32 "
-            + "locks_outlast_grace:BOOL"),
+            "session:U64 secret:BYTES last_event_index:U64 close_grace_ms:U32 withdraw_ms:U32 locks_outlast_grace:BOOL "
+            + "mark_ms:U32"),
     SESSION_CLOSE(123, WRITE, "done_reply", ""),
     SESSION_LIST(124, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_GET(125, READ, "value_reply", "session:U64"),
