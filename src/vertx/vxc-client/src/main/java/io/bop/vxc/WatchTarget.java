@@ -4,6 +4,7 @@ import static io.bop.vxc.Arguments.utf8;
 
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.Arrays;
 import java.util.Objects;
 
 /** The object to watch, which need not exist yet. Immutable. */
@@ -86,6 +87,21 @@ public final class WatchTarget {
             throw new IllegalStateException("withChanges applies only to WatchTarget.map");
         }
         return new WatchTarget(kind, name, key, true, oldValues);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        if (!(other instanceof WatchTarget)) {
+            return false;
+        }
+        WatchTarget that = (WatchTarget) other;
+        return kind == that.kind && Arrays.equals(name, that.name) && Arrays.equals(key, that.key)
+                && changes == that.changes && oldValues == that.oldValues;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(kind, Arrays.hashCode(name), Arrays.hashCode(key));
     }
 
     Message request() {

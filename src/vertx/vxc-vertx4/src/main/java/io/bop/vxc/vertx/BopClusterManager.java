@@ -1,6 +1,6 @@
 package io.bop.vxc.vertx;
 
-import io.bop.vxc.vertx.impl.SingletonScope;
+import io.bop.vxc.vertx.impl.UnusedManager;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
@@ -10,7 +10,7 @@ import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
-import io.vertx.core.Closeable;
+import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -33,7 +33,6 @@ import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeSelector;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -55,7 +54,6 @@ import javax.net.ssl.SSLContext;
  * Thread-safe. Each Vert.x instance needs its own manager.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
-    private final SingletonScope singletons = new SingletonScope();
     private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
     private Vertx vertx; // that joins next
     private NodeSelector selector; // its
@@ -113,9 +111,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Verticle> factory,
             DeploymentOptions options) {
-        return this.<Verticle>campaign(name, factory, options,
-                singletons.<Verticle>deployer(node().config().closeWatchesOnUndeploy(), options.getClassLoader(),
-                        node().vertx()::deployVerticle));
+        return campaign(name, factory, options, node().vertx()::deployVerticle);
     }
 
     // ---- the life of a node ----
@@ -200,7 +196,8 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void getLockWithTimeout(String name, long timeoutMs, Promise<Lock> promise) {
-        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs));
+        Context holder = promise instanceof PromiseInternal ? ((PromiseInternal<Lock>) promise).context() : null;
+        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs, holder));
     }
 
     private static <T> void answer(Promise<T> promise, Supplier<CompletionStage<T>> call) {
@@ -226,11 +223,12 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
     }
 
-    private final class VertxHost implements Host {
+    private final class VertxHost extends VertxDeployments implements Host {
         private final Vertx vertx;
         private final NodeSelector selector;
 
         VertxHost(Vertx vertx, NodeSelector selector) {
+            super((VertxInternal) vertx);
             this.vertx = vertx;
             this.selector = selector;
         }
@@ -246,37 +244,18 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
+        public void routeInOrder(Runnable step) {
+            EventLoop loop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
+            if (loop.inEventLoop()) {
+                step.run();
+            } else {
+                loop.execute(step);
+            }
+        }
+
+        @Override
         public void closeVertx() {
             vertx.close();
-        }
-
-        @Override
-        public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
-            // A context without a verticle may belong to the event bus. A new one closes with Vert.x.
-            ContextInternal deployment = context.deploymentID() != null ? ((ContextInternal) context).unwrap()
-                    : ((VertxInternal) vertx).createEventLoopContext();
-            Closeable hook = closed -> release.get().whenComplete((done, failure) -> closed.complete());
-            try {
-                deployment.addCloseHook(hook);
-            } catch (IllegalStateException undeployed) {
-                // Only some releases throw this, so the check follows.
-            }
-            if (deployment.closeFuture().isClosed()) {
-                release.get();
-            }
-            return () -> deployment.removeCloseHook(hook);
-        }
-
-        @Override
-        public boolean isInSingleton(Context context) {
-            ContextInternal internal = (ContextInternal) context;
-            return singletons.contains(internal.classLoader(),
-                    internal.isDeployment() ? internal.getDeployment().getVerticles() : Collections.emptySet());
-        }
-
-        @Override
-        public Context unwrap(Context context) {
-            return ((ContextInternal) context).unwrap();
         }
 
         @Override

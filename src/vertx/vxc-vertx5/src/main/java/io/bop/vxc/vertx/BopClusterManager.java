@@ -1,6 +1,6 @@
 package io.bop.vxc.vertx;
 
-import io.bop.vxc.vertx.impl.SingletonScope;
+import io.bop.vxc.vertx.impl.UnusedManager;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
@@ -10,7 +10,6 @@ import io.bop.vxc.vertx.node.Leadership;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Stages;
 import io.bop.vxc.vertx.node.VertxGeneration;
-import io.vertx.core.Closeable;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Deployable;
@@ -22,7 +21,6 @@ import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.PromiseInternal;
 import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.internal.VertxInternal;
-import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.internal.logging.Logger;
 import io.vertx.core.internal.logging.LoggerFactory;
 import io.vertx.core.json.JsonObject;
@@ -34,7 +32,6 @@ import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationListener;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -55,7 +52,6 @@ import javax.net.ssl.SSLContext;
  * Thread-safe. Each Vert.x instance needs its own manager.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
-    private final SingletonScope singletons = new SingletonScope();
     private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
@@ -113,9 +109,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     public Future<Candidate> deploySingleton(String name, Function<Leadership, ? extends Deployable> factory,
             DeploymentOptions options) {
-        return this.<Deployable>campaign(name, factory, options,
-                singletons.<Deployable>deployer(node().config().closeWatchesOnUndeploy(), options.getClassLoader(),
-                        node().vertx()::deployVerticle));
+        return campaign(name, factory, options, node().vertx()::deployVerticle);
     }
 
     // ---- the life of a node ----
@@ -204,7 +198,8 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void getLockWithTimeout(String name, long timeoutMs, Completable<Lock> promise) {
-        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs));
+        Context holder = promise instanceof PromiseInternal ? ((PromiseInternal<Lock>) promise).context() : null;
+        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs, holder));
     }
 
     private static <T> void answer(Completable<T> promise, Supplier<CompletionStage<T>> call) {
@@ -222,11 +217,12 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
                 Contexts.run(context, () -> promise.complete(result, failure)));
     }
 
-    private final class VertxHost implements Host {
+    private final class VertxHost extends VertxDeployments implements Host {
         private final Vertx vertx;
         private final RegistrationListener listener;
 
         VertxHost(Vertx vertx, RegistrationListener listener) {
+            super((VertxInternal) vertx);
             this.vertx = vertx;
             this.listener = listener;
         }
@@ -244,36 +240,6 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         @Override
         public void closeVertx() {
             vertx.close();
-        }
-
-        @Override
-        public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
-            // A context without a verticle may belong to the event bus. A new one closes with Vert.x.
-            ContextInternal deployment = context.deploymentID() != null ? ((ContextInternal) context).unwrap()
-                    : ((VertxInternal) vertx).createEventLoopContext();
-            Closeable hook = closed -> release.get().whenComplete((done, failure) -> closed.succeed());
-            try {
-                deployment.closeFuture().add(hook);
-            } catch (IllegalStateException undeployed) {
-                // Only some releases throw this, so the check follows.
-            }
-            if (deployment.closeFuture().isClosed()) {
-                release.get();
-            }
-            return () -> deployment.closeFuture().remove(hook);
-        }
-
-        @Override
-        public boolean isInSingleton(Context context) {
-            ContextInternal internal = (ContextInternal) context;
-            DeploymentContext deployment = internal.deployment(); // null after the undeployment
-            return singletons.contains(internal.classLoader(),
-                    deployment == null ? Collections.emptySet() : deployment.deployment().instances());
-        }
-
-        @Override
-        public Context unwrap(Context context) {
-            return ((ContextInternal) context).unwrap();
         }
 
         @Override

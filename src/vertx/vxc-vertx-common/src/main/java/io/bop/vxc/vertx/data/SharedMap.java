@@ -297,7 +297,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * on the caller's context. A change by this node is delivered before its own future completes.
      *
      * @return the watch. It outlives the calling verticle, unless that is part of a singleton or
-     *     {@code closeWatchesOnUndeploy} is set.
+     *     {@code closeWatchesOnUndeploy} is set. If the manager restarts an HA verticle, the same watch of the new copy
+     *     replaces it.
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
         return open(() -> WatchTarget.map(name), MapChange::new, handler, true);
@@ -334,7 +335,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
             // The near cache has its own watch, which may be notified later. A get in the handler must see the change.
             invalidate(event == null ? null : NearCache.changedKey(event));
             handler.handle(present.apply(new Change<>(event, contents, known)));
-        }), target, outlivesVerticle);
+        }), target, outlivesVerticle ? handler.getClass() : null);
     }
 
     // ---- calls ----

@@ -1,11 +1,7 @@
 package io.bop.vxc.vertx.data;
 
-import io.bop.vxc.VxcError;
-import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
-import io.bop.vxc.WatchListener;
 import io.bop.vxc.WatchTarget;
-import io.bop.vxc.vertx.node.Backoff;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
@@ -14,6 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Queue;
@@ -29,8 +26,8 @@ import java.util.function.Supplier;
  * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
  * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler(Handler)}. Thread-safe.
  *
- * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle
- * then continues on a new context with the same threading model.
+ * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle,
+ * or of a stopped HA verticle, then continues on a new context with the same threading model.
  */
 public class SharedWatch {
     /**
@@ -43,8 +40,7 @@ public class SharedWatch {
 
     private final ClusterNode node;
     private final Consumer<WatchEvent> handler;
-    private final Backoff backoff = new Backoff();
-    private volatile WatchTarget target;
+    private volatile WatchFeed feed; // null if the target is invalid
     // The following are guarded by this.
     private final Queue<WatchEvent> waiting = new LinkedList<>(); // a null element is a MISSED
     private final List<Runnable> cancelHooks = new ArrayList<>(); // of the undeployment and the live reload
@@ -53,8 +49,6 @@ public class SharedWatch {
     private int handlersRunning; // on virtual threads, several can be suspended
     private Handler<Throwable> exceptionHandler;
     private Throwable refusal; // of the renewal, which is being retried; null: none
-    private Subscription subscription; // in the current session; null: none
-    private boolean renewing; // events can precede the confirmation, but must not precede its MISSED
     private boolean closed;
     private long waitingBytes;
     private boolean dropping; // a MISSED is waiting, which covers all changes until it is delivered
@@ -79,17 +73,18 @@ public class SharedWatch {
 
     /** Opens a watch that is closed with the calling verticle. */
     static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target) {
-        return open(watch, target, false);
+        return open(watch, target, null);
     }
 
     /**
      * Completes when every later change will be delivered.
      *
-     * @param outlivesVerticle ignored in a singleton verticle, and with the setting {@code closeWatchesOnUndeploy}
+     * @param outliving {@code null} if the watch is closed with its verticle. Otherwise the class of the application's
+     *     handler, which distinguishes a verticle's watches of one target
      */
-    static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target, boolean outlivesVerticle) {
+    static <W extends SharedWatch> Future<W> open(W watch, Supplier<WatchTarget> target, Class<?> outliving) {
         SharedWatch base = watch;
-        CompletionStage<Void> started = Stages.of(() -> base.start(target.get(), outlivesVerticle));
+        CompletionStage<Void> started = Stages.of(() -> base.start(target.get(), outliving));
         CompletionStage<W> opened = started.handle((done, failure) -> {
             if (failure == null && !base.isClosed()) {
                 return watch;
@@ -104,17 +99,35 @@ public class SharedWatch {
         return new VertxException("cannot watch: the calling verticle has been undeployed, or Vert.x has closed", true);
     }
 
-    private CompletionStage<Void> start(WatchTarget watched, boolean outlivesVerticle) {
-        target = watched;
+    private CompletionStage<Void> start(WatchTarget target, Class<?> outliving) {
         Context caller = context;
+        boolean outlives = outliving != null && caller.deploymentID() != null
+                && !node.config().closeWatchesOnUndeploy();
+        Object key = Arrays.asList(target, outliving);
+        boolean inherited = outlives && takeOver((SharedWatch) node.inherit(caller, key));
+        if (!inherited) {
+            feed = new WatchFeed(node, target, this);
+        }
         cancelOnClose(node.runOnReload(this::release));
-        if (outlivesVerticle && caller.deploymentID() != null && !node.config().closeWatchesOnUndeploy()
-                && !node.isInSingleton(caller)) {
-            onUndeploy(caller, () -> outlive(caller));
+        if (outlives) {
+            onUndeploy(caller, () -> outlive(caller, !caller.isEventLoopContext()));
+            // The context of a verticle that the manager has stopped can no longer acquire locks.
+            cancelOnClose(node.bequeath(caller, key, this, () -> outlive(caller, true)));
         } else {
             onUndeploy(caller, this::release);
         }
-        return subscribe();
+        return inherited ? CompletableFuture.completedFuture(null) : feed.subscribe();
+    }
+
+    /** Continues the watch of a stopped HA verticle, so that exactly one of the two handlers receives each change. */
+    private boolean takeOver(SharedWatch former) {
+        if (former == null) {
+            return false;
+        }
+        feed = former.feed;
+        boolean redirected = feed.redirect(this);
+        former.release();
+        return redirected;
     }
 
     /** The undeployment does not wait for the cluster. If it has already happened, the action runs immediately. */
@@ -135,60 +148,32 @@ public class SharedWatch {
         cancel.run();
     }
 
-    /** After an undeployment, Vert.x closes a named worker pool and no longer resumes virtual threads. */
-    private void outlive(Context undeployed) {
-        Context detached = node.detach(undeployed);
-        onUndeploy(detached, this::release); // when Vert.x closes
-        if (!undeployed.isEventLoopContext()) {
-            synchronized (this) {
-                successor = detached;
-            }
-            switchContext();
-        }
-    }
-
-    // ---- renewal ----
-
-    private CompletionStage<Void> subscribe() {
-        return node.inSession(client -> {
-            if (isClosed()) {
-                return CompletableFuture.completedFuture(null);
-            }
-            Subscription next = new Subscription();
-            return client.watch(target, next).thenAccept(next::added);
-        });
-    }
-
-    private void renew() {
-        if (isClosed() || !node.isActive()) {
+    /**
+     * The verticle has been undeployed.
+     *
+     * @param move whether the handler needs a new context. After an undeployment, Vert.x closes a named worker pool and
+     *     no longer resumes virtual threads
+     */
+    private void outlive(Context undeployed, boolean move) {
+        if (node.isInSingleton(undeployed)) {
+            release();
             return;
         }
-        Stages.whenDone(subscribe(), (done, failure) -> {
-            if (failure == null) {
-                resumed();
-            } else if (!isClosed() && node.isActive()) {
-                if (Stages.isDeniedOrLimited(failure) || Stages.is(failure, VxcError.EUNSUPPORTED)) {
-                    refused(failure);
-                }
-                node.dispatchAfter(backoff.after(failure), this::renew);
-            }
-        });
-    }
-
-    private void resumed() {
+        Context detached = node.detach(undeployed);
+        onUndeploy(detached, this::release); // when Vert.x closes
         synchronized (this) {
-            refusal = null;
-            renewing = false;
+            if (move && context == undeployed && successor == null) {
+                successor = detached;
+            }
         }
-        backoff.reset();
-        enqueue(null);
+        switchContext();
     }
 
-    private void refused(Throwable failure) {
+    // ---- interruptions ----
+
+    /** @param failure why the renewal was refused, or {@code null} once it has succeeded */
+    void interrupted(Throwable failure) {
         synchronized (this) {
-            if (refusal != null) {
-                return;
-            }
             refusal = failure;
             report();
         }
@@ -235,31 +220,28 @@ public class SharedWatch {
     }
 
     private CompletionStage<Void> release() {
-        Subscription last;
         List<Runnable> hooks;
         synchronized (this) {
             closed = true;
             waiting.clear();
-            last = subscription;
-            subscription = null;
             hooks = new ArrayList<>(cancelHooks);
             cancelHooks.clear();
         }
         hooks.forEach(Runnable::run);
-        return last == null ? CompletableFuture.completedFuture(null) : last.remove();
+        return feed == null ? CompletableFuture.completedFuture(null) : feed.close(this);
     }
 
     // ---- delivery ----
 
     /**
-     * Called on the dispatcher, in Raft log order.
+     * Called in Raft log order.
      *
      * @param event {@code null} if events were missed
      */
-    private void enqueue(WatchEvent event) {
+    void enqueue(WatchEvent event) {
         Context current;
         synchronized (this) {
-            if (closed || dropping || renewing && event != null) {
+            if (closed || dropping) {
                 return;
             }
             WatchEvent next = waitingBytes > 0 && waitingBytes + sizeOf(event) > WAITING_BYTES_MAX ? null : event;
@@ -269,6 +251,12 @@ public class SharedWatch {
             current = context;
         }
         Contexts.run(current, () -> deliverNext(current));
+    }
+
+    /** Ends the delivery, and returns the events that the handler has not received. */
+    synchronized List<WatchEvent> takeWaiting() {
+        closed = true;
+        return new ArrayList<>(waiting);
     }
 
     private void deliverNext(Context current) {
@@ -319,52 +307,5 @@ public class SharedWatch {
 
     private static int length(byte[] bytes) {
         return bytes == null ? 0 : bytes.length;
-    }
-
-    /** The watch in one session. */
-    private final class Subscription implements WatchListener {
-        private volatile Watch watch;
-        private volatile boolean lost;
-
-        void added(Watch confirmed) {
-            watch = confirmed;
-            synchronized (SharedWatch.this) {
-                if (!closed) {
-                    subscription = lost ? subscription : this; // a renewal may have overtaken this callback
-                    return;
-                }
-            }
-            remove();
-        }
-
-        /** Completes after the first attempt. A session can outlast an outage, so a failed one is retried. */
-        CompletionStage<Void> remove() {
-            if (lost) {
-                return CompletableFuture.completedFuture(null);
-            }
-            return watch.close().exceptionally(failure -> {
-                node.dispatchAfter(backoff.after(Stages.unwrap(failure)), this::remove);
-                return null;
-            });
-        }
-
-        @Override
-        public void event(WatchEvent event) {
-            enqueue(event);
-        }
-
-        @Override
-        public void resync(long index) {
-            enqueue(null);
-        }
-
-        @Override
-        public void lost(String reason) {
-            lost = true;
-            synchronized (SharedWatch.this) {
-                renewing = true;
-            }
-            renew();
-        }
     }
 }

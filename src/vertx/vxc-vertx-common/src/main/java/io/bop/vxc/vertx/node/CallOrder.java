@@ -24,17 +24,15 @@ final class CallOrder {
     }
 
     private final ClusterNode node;
-    private final Host host;
 
-    CallOrder(ClusterNode node, Host host) {
+    CallOrder(ClusterNode node) {
         this.node = node;
-        this.host = host;
     }
 
     /** Returns {@code null} on the manager's own threads, whose calls wait for those on which they depend. */
     private Object laneOf(Context context) {
         if (context != null) {
-            return host.unwrap(context);
+            return node.deployments.unwrap(context);
         }
         return node.isDispatcher() || VxcClient.isIoThread() ? null : Group.THREADS;
     }

@@ -140,13 +140,16 @@ public final class Candidate {
         Stages.then(lock.lost(), () -> node.urgentStops().add(term.stopped));
         elections.whenDone(start(term), (id, failure) -> {
             starting = false;
-            if (failure != null) {
-                startFailed(term, failure);
+            Throwable startFailure = failure != null ? failure : term.startFailure;
+            CompletionStage<Void> gone = id == null ? null : elections.undeployment(id);
+            if (startFailure != null) {
+                boolean held = term.isHeld();
+                term.end.complete(lock.isHeld() ? "its start failed" : "the lock was lost");
+                elections.whenDone(stop(id, gone), (done, none) -> startFailed(term, held, startFailure));
                 return;
             }
             pauseMs = PAUSE_MS_MIN;
             opened.complete(this);
-            CompletionStage<Void> gone = id == null ? null : elections.undeployment(id);
             if (gone != null) {
                 Stages.then(gone, () -> term.end.complete("its verticle was undeployed"));
             }
@@ -163,8 +166,9 @@ public final class Candidate {
         return started;
     }
 
-    private void startFailed(Leadership term, Throwable failure) {
-        if (!term.isHeld()) { // the likely cause
+    /** @param held whether the leadership had not ended when the start failed */
+    private void startFailed(Leadership term, boolean held, Throwable failure) {
+        if (!held) { // the likely cause
             opened.complete(this);
         } else if (opened.completeExceptionally(failure)) {
             withdraw();
@@ -172,7 +176,6 @@ public final class Candidate {
             log.error("the leader of election " + name + " failed to start; campaigning again in " + pauseMs + " ms",
                     failure);
         }
-        term.end.complete(term.lock.isHeld() ? "its start failed" : "the lock was lost");
         stopped(term, pauseMs);
         pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     }
@@ -188,9 +191,7 @@ public final class Candidate {
             childFailed.set(true);
             log.error("a child of the singleton verticle of election " + name + " failed to stop", failure);
         };
-        CompletionStage<Void> undeployment = node.ha.isEnabled()
-                ? Undeployment.runWithHa(node.vertx(), id, onChildFailure)
-                : Undeployment.run(node.vertx(), id, onChildFailure);
+        CompletionStage<Void> undeployment = node.undeployment.run(id, onChildFailure);
         Stages.whenDone(undeployment, (done, failure) -> {
             if (failure != null && !Undeployment.isPreempted(failure)) {
                 log.error("the singleton verticle of election " + name + " failed to stop", failure);
@@ -216,8 +217,10 @@ public final class Candidate {
     }
 
     private void warnIfStuck(Leadership term) {
-        node.dispatchAfter(node.config().sessionTimeoutMs(), () -> {
-            if (leadership == term) {
+        CompletableFuture<Void> due = Threads.delay(node.config().sessionTimeoutMs());
+        Stages.into(due, term.stopped); // so that the timer does not retain the candidate
+        elections.whenDone(due, (done, none) -> {
+            if (leadership == term && node.isActive()) {
                 log.warn("the singleton verticle of election " + name + " has not finished its "
                         + (starting ? "start" : "stop") + " within sessionTimeoutMs after its leadership ended ("
                         + term.end.getNow(null) + "); it blocks the election, or overlaps its successor if the"

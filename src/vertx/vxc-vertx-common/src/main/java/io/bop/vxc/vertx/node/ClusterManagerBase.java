@@ -1,13 +1,17 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.vertx.config.VxcConfig;
+import io.bop.vxc.vertx.data.FencedData;
+import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.SharedMultimap;
 import io.bop.vxc.vertx.data.SharedSet;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
@@ -234,7 +238,7 @@ public abstract class ClusterManagerBase {
 
     /** Implements {@code deploySingleton}, whose verticle type differs between Vert.x 4 and 5. */
     protected <V> Future<Candidate> campaign(String name, Function<Leadership, ? extends V> factory,
-            DeploymentOptions options, BiFunction<Supplier<V>, DeploymentOptions, Future<String>> deploy) {
+            DeploymentOptions options, BiFunction<Supplier<Verticle>, DeploymentOptions, Future<String>> deploy) {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(factory, "factory");
         Objects.requireNonNull(options, "options");
@@ -243,13 +247,39 @@ public abstract class ClusterManagerBase {
                     + " no HA, because the election decides where it runs; it may deploy further verticles itself"));
         }
         DeploymentOptions copy = new DeploymentOptions(options);
-        return node().campaign(name, leadership -> deploy.apply(() -> {
+        ClassLoader loader = options.getClassLoader(); // a copy lacks it
+        ClusterNode current = node();
+        return current.campaign(name, leadership -> deploy.apply(() -> {
             V verticle = factory.apply(leadership);
             if (!leadership.isHeld()) {
                 throw new VertxException("the leadership ended while the verticle was being created", true);
             }
-            return verticle;
-        }, new DeploymentOptions(copy)));
+            return new SingletonVerticle(current, leadership, verticle);
+        }, new DeploymentOptions(copy).setClassLoader(loader)));
+    }
+
+    /** Like {@link #withLock(String, long, Function)}, with Vert.x's default wait of 10 s. */
+    public <T> Future<T> withLock(String name, Function<FencedData, Future<T>> block) {
+        Objects.requireNonNull(block, "block");
+        return node().vertx().sharedData().getLock(name).compose(lock -> runLocked(lock, block));
+    }
+
+    /**
+     * Like {@code SharedData.withLock}, but passes the lock's {@linkplain FencedLock#sharedData fenced view} to the
+     * block. Its writes fail once the lock is lost, on any thread. The lock is released when the block's future has
+     * completed, or the block has thrown.
+     *
+     * @param timeoutMs how long to wait for the lock
+     */
+    public <T> Future<T> withLock(String name, long timeoutMs, Function<FencedData, Future<T>> block) {
+        Objects.requireNonNull(block, "block");
+        return node().vertx().sharedData().getLockWithTimeout(name, timeoutMs).compose(lock -> runLocked(lock, block));
+    }
+
+    private static <T> Future<T> runLocked(Lock lock, Function<FencedData, Future<T>> block) {
+        return Future.succeededFuture(((FencedLock) lock).sharedData())
+                .compose(data -> Objects.requireNonNull(block.apply(data), "the block of withLock returned null"))
+                .andThen(outcome -> lock.release());
     }
 
     /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */

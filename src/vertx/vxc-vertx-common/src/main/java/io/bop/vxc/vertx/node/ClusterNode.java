@@ -2,13 +2,10 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
-import io.bop.vxc.VxcLock;
 import io.bop.vxc.VxcNodes;
 import io.bop.vxc.core.Ordering;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.vertx.config.VxcConfig;
-import io.bop.vxc.vertx.data.FencedLock;
-import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.data.NearCaches;
 import io.bop.vxc.vertx.data.SharedCounter;
 import io.bop.vxc.vertx.data.SharedMap;
@@ -16,7 +13,10 @@ import io.bop.vxc.vertx.data.SharedMultimap;
 import io.bop.vxc.vertx.data.SharedSet;
 import io.bop.vxc.vertx.data.SyncMap;
 import io.bop.vxc.vertx.data.Values;
+import io.bop.vxc.vertx.impl.Deployments;
 import io.bop.vxc.vertx.impl.LiveReload;
+import io.bop.vxc.vertx.impl.Owner;
+import io.bop.vxc.vertx.impl.Owners;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -73,6 +73,9 @@ public final class ClusterNode {
     final Readiness readiness;
     final CloseSequence closing;
     final LiveReload liveReload;
+    final Deployments deployments;
+    final Owners owners;
+    final Undeployment undeployment;
 
     private final String id;
     private final Vertx vertx;
@@ -97,7 +100,8 @@ public final class ClusterNode {
         this.host = host;
         log = host.log();
         values = config.values();
-        order = new CallOrder(this, host);
+        deployments = host instanceof Deployments ? (Deployments) host : null;
+        order = new CallOrder(this);
         OrderedThreads threads =
                 new OrderedThreads(failure -> log.error("a cluster listener threw an exception", failure));
         Stages.logTo(log);
@@ -110,9 +114,11 @@ public final class ClusterNode {
         connection = new ConnectionStates(() -> threads.create("connection"));
         sessions = new Sessions(dispatcher, this::isActive);
         outage = new Outage(sessions);
-        directory = new NodeDirectory(this::registry, sessions, members, outage);
+        directory = new NodeDirectory(this::registry, sessions, members, outage, session::membersChanged);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
-        ha = new HighAvailability(this, log, members, sessions, this::client, host.quorumSize());
+        ha = new HighAvailability(this, threads.create("ha"), host.quorumSize());
+        owners = new Owners(vertx, deployments, ha::isStarting, task -> dispatchAfter(config.timeoutMs(), task));
+        undeployment = new Undeployment(vertx, deployments, owners);
         locks = new Locks(this);
         elections = new Elections(this);
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
@@ -380,12 +386,16 @@ public final class ClusterNode {
      * @hidden
      */
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
-        Context context = vertx.getOrCreateContext();
-        return call(() -> activity.lockWait(locks
-                .acquire(name, timeoutMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, null, order.ofHolder())
-                .thenApply(held -> held.orElseThrow(() -> new LockTimeoutException(name)))
-                .thenApply(held -> new FencedLock(this, held, context, locks::release,
-                        holders.acquired(context, held)))));
+        return lock(name, timeoutMs, null);
+    }
+
+    /**
+     * @param holder the context on which the caller receives the lock, or {@code null} for its current one
+     * @hidden
+     */
+    public CompletionStage<Lock> lock(String name, long timeoutMs, Context holder) {
+        Context context = holder != null ? holder : vertx.getOrCreateContext();
+        return call(() -> activity.lockWait(locks.lock(name, timeoutMs, context)));
     }
 
     /** @param deploy runs on the caller's context each time that the node is elected */
@@ -447,7 +457,27 @@ public final class ClusterNode {
      * @hidden
      */
     public boolean isInSingleton(Context context) {
-        return host.isInSingleton(context);
+        Owner owner = owners.of(context);
+        return owner != null && owner.singletonSession() != null;
+    }
+
+    /**
+     * Once the manager has stopped the verticle of the context, runs the task and offers the thing to its next copy.
+     *
+     * @return cancels the call, or withdraws the offer
+     * @hidden
+     */
+    public Runnable bequeath(Context context, Object key, Object thing, Runnable stopped) {
+        return owners.of(context).bequeath(key, thing, stopped);
+    }
+
+    /**
+     * Takes what a stopped copy of the context's verticle has offered under an equal key, or returns {@code null}.
+     *
+     * @hidden
+     */
+    public Object inherit(Context context, Object key) {
+        return owners.of(context).inherit(key);
     }
 
     /**
@@ -459,7 +489,7 @@ public final class ClusterNode {
      * @hidden
      */
     public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
-        return host.onUndeploy(context, release);
+        return deployments.onUndeploy(context, release);
     }
 
     /**

@@ -43,6 +43,7 @@ final class HaEntry {
         final String id;
         final long generation;
         private final JsonObject json;
+        private volatile JsonObject normalOptions; // with the defaults; computed on first use
 
         private Verticle(JsonObject json) {
             this.json = json;
@@ -62,7 +63,14 @@ final class HaEntry {
 
         /** Whether the two are interchangeable: they have the same name and options. */
         boolean isLike(Verticle other) {
-            return name.equals(other.name) && options().toJson().equals(other.options().toJson());
+            return name.equals(other.name) && normalOptions().equals(other.normalOptions());
+        }
+
+        private JsonObject normalOptions() {
+            if (normalOptions == null) {
+                normalOptions = options().toJson();
+            }
+            return normalOptions;
         }
     }
 

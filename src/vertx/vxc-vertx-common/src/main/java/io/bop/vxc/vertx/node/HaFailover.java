@@ -1,18 +1,13 @@
 package io.bop.vxc.vertx.node;
 
-import io.bop.vxc.vertx.node.HaEntry.Verticle;
 import io.vertx.core.spi.cluster.NodeListener;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 
 /**
  * Supervises Vert.x's failover. When a node leaves, Vert.x reads its entry on every node, deploys its verticles on one
@@ -31,50 +26,45 @@ final class HaFailover implements NodeListener {
     /** Milliseconds until a failover is checked for completion. It doubles after each incomplete one. */
     private static final long CHECK_MS_MIN = 2000;
     private static final long CHECK_MS_MAX = 16_000;
-    private static final String NO_GROUP = "{\"verticles\":[],\"group\":\"__vxc.withoutHa\"}";
 
     private final String self;
     private final Sessions sessions;
     private final Membership members;
-    private final HaVerticles verticles;
+    private final HaDecisions decisions;
     private final HaRegistry registry;
-    private final int quorumSize; // 0 if it is unknown
-    private final Map<String, Offer> offers = new ConcurrentHashMap<>(); // of the failover in progress, by dead node
+    private final Map<String, String> offered = new ConcurrentHashMap<>(); // as stored, in the failover in progress
     private final Set<String> uncounted = ConcurrentHashMap.newKeySet(); // members in which Vert.x found no entry
     private final ThreadLocal<Map<String, String>> counted = new ThreadLocal<>(); // entries, during a notification
     private volatile NodeListener delegate;
     private volatile Thread failingOver;
     private long checks; // only the latest scheduled check runs; guarded by this
 
-    /** A dead node's entry as stored, and the verticles in it that still need a node. */
-    private static final class Offer {
-        final String stored;
-        final List<Verticle> verticles;
-
-        Offer(String stored, List<Verticle> verticles) {
-            this.stored = stored;
-            this.verticles = verticles;
-        }
-    }
-
-    HaFailover(String self, Sessions sessions, Membership members, HaVerticles verticles, HaRegistry registry,
-            int quorumSize) {
+    /** @param members the nodes that take part in HA */
+    HaFailover(String self, Sessions sessions, Membership members, HaDecisions decisions, HaRegistry registry) {
         this.self = self;
         this.sessions = sessions;
         this.members = members;
-        this.verticles = verticles;
+        this.decisions = decisions;
         this.registry = registry;
-        this.quorumSize = quorumSize;
     }
 
-    /** Registers this object in place of Vert.x's HA listener. Returns false for any other listener. */
-    boolean supervise(NodeListener listener) {
-        if (!listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager")) {
-            return false;
-        }
+    static boolean isOfVertx(NodeListener listener) {
+        return listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager");
+    }
+
+    /** Registers this object in place of Vert.x's HA listener. */
+    void supervise(NodeListener listener) {
         delegate = listener;
-        members.haListener(this);
-        return true;
+        members.listener(this);
+    }
+
+    boolean isSupervising() {
+        return delegate != null;
+    }
+
+    /** Runs a notification on this listener's thread, unless the node is cut off. */
+    void repeat(Runnable notification) {
+        members.repeat(this, notification);
     }
 
     @Override
@@ -90,43 +80,31 @@ final class HaFailover implements NodeListener {
             notifyVertx(() -> delegate.nodeLeft(id));
         } finally {
             failingOver = null;
-            offers.clear();
-            verticles.endFailover();
+            offered.clear();
+            decisions.endFailover();
             checkLater(CHECK_MS_MIN);
         }
     }
 
-    /**
-     * Vert.x counts its quorum at each notification. Without a quorum, it queues the verticles that it stops or is
-     * asked to start, and a queued start cannot be canceled if another node takes the verticle over. A count that would
-     * lose the quorum therefore waits until the verticles have stopped, and they restart only after one that attains
-     * it. Without a quorum, there is no failover to miss.
-     */
+    /** Vert.x counts its quorum at each notification. Without a quorum, there is no failover to miss. */
     private void notifyVertx(Runnable notification) {
-        HaEntry own = verticles.entry();
+        HaEntry own = decisions.entry();
         if (own == null) {
             return;
         }
         Map<String, String> entries = memberEntries();
         entries.put(self, own.encode()); // a failover of this node may have removed it
-        boolean lost = quorumSize > 1 && countGroup(own, entries) < quorumSize;
-        if (lost) {
-            CompletableFuture<Void> stopped = verticles.pause();
-            if (!stopped.isDone()) {
-                Stages.then(stopped, () -> members.repeat(this::resume));
-                return;
-            }
-        } else {
-            verticles.allowRunning();
+        Map<String, String> inView = new HashMap<>(entries);
+        inView.keySet().retainAll(new HashSet<>(members.nodes()));
+        if (decisions.count(inView) == HaDecisions.Quorum.WAIT) {
+            return;
         }
         counted.set(entries); // an entry that disappears now must not change the result
         try {
             notification.run();
         } finally {
             counted.remove();
-            if (!lost) {
-                verticles.resume();
-            }
+            decisions.counted();
         }
     }
 
@@ -138,11 +116,6 @@ final class HaFailover implements NodeListener {
         entries.keySet().retainAll(nodes);
         uncounted.removeAll(entries.keySet());
         return entries;
-    }
-
-    private long countGroup(HaEntry own, Map<String, String> entries) {
-        return members.nodes().stream().filter(entries::containsKey)
-                .filter(id -> Objects.equals(HaEntry.parse(id, entries.get(id)).group(), own.group())).count();
     }
 
     /**
@@ -176,14 +149,6 @@ final class HaFailover implements NodeListener {
         return entry;
     }
 
-    /**
-     * Returns what Vert.x sees instead of a missing entry. It would poll for that of a member, and then count its
-     * quorum on a timer that {@link #notifyVertx} cannot delay.
-     */
-    String placeholder(Object id) {
-        return delegate != null && members.nodes().contains(id) ? NO_GROUP : null;
-    }
-
     Map<String, String> entries() {
         Map<String, String> stored = registry.entries();
         Map<String, String> shown = new HashMap<>(stored);
@@ -201,21 +166,11 @@ final class HaFailover implements NodeListener {
 
     /** Returns the entry for Vert.x to fail over, or null if the node has joined since the change being processed. */
     private String offer(String id, Map<String, String> stored) {
-        HaEntry own = verticles.entry();
-        if (own == null || members.isMember(id)) {
+        if (!decisions.isEnabled() || members.isMember(id)) {
             return null;
         }
-        HaEntry dead = HaEntry.parse(id, stored.get(id));
-        List<Verticle> orphans = new ArrayList<>(dead.verticles);
-        stored.forEach((other, text) -> {
-            if (!other.equals(id) && !orphans.isEmpty()) {
-                HaEntry entry = other.equals(self) ? own : HaEntry.parse(other, text);
-                orphans.removeIf(verticle -> entry.supersedes(verticle, id));
-            }
-        });
-        offers.put(id, new Offer(stored.get(id), orphans));
-        verticles.offer(orphans);
-        return dead.with(orphans, Collections.emptyList()).encode();
+        offered.put(id, stored.get(id));
+        return decisions.offer(id, stored).encode();
     }
 
     /**
@@ -225,14 +180,14 @@ final class HaFailover implements NodeListener {
      * @return whether the entry belongs to a failover
      */
     boolean complete(Object id) {
-        Offer offer = offers.remove(id);
-        if (offer == null) {
+        String stored = offered.remove(id);
+        if (stored == null) {
             return false;
         }
-        verticles.adopt(offer.verticles);
+        decisions.adopt((String) id, Thread.currentThread().getContextClassLoader());
         registry.follow(); // another node may have taken over or undeployed them while the copies had no identity
         if (registry.publishAndWait()) {
-            registry.removeIfUnchanged((String) id, offer.stored);
+            registry.removeIfUnchanged((String) id, stored);
         }
         return true;
     }
@@ -242,7 +197,7 @@ final class HaFailover implements NodeListener {
     /** A member counts for the quorum only once it has an entry. */
     void entryWritten(String id) {
         if (uncounted.remove(id)) {
-            members.repeat(this::recountQuorum);
+            repeat(this::recountQuorum);
         }
     }
 
@@ -265,9 +220,10 @@ final class HaFailover implements NodeListener {
     /** The chosen node may have had no quorum, been cut off, or seen other members than the rest. */
     private void check(long nextDelayMs) {
         Stages.whenDone(registry.read(), (entries, failure) -> {
-            List<HaEntry> orphaned = failure == null ? orphaned(entries) : Collections.emptyList();
+            List<HaEntry> orphaned =
+                    failure == null ? decisions.orphaned(entries, members::isMember) : Collections.emptyList();
             if (!orphaned.isEmpty()) {
-                members.repeat(() -> {
+                repeat(() -> {
                     nodeLeft(orphaned.get(0).node); // Vert.x resumes the failovers of all other dead nodes too
                     checkLater(nextDelayMs);
                 });
@@ -276,15 +232,5 @@ final class HaFailover implements NodeListener {
                 checkLater(nextDelayMs);
             }
         });
-    }
-
-    /** Entries of this node's HA group whose nodes have left and have not been failed over. */
-    List<HaEntry> orphaned(Map<String, String> entries) {
-        HaEntry own = verticles.entry();
-        return entries.keySet().stream()
-                .filter(id -> own != null && !members.isMember(id))
-                .map(id -> HaEntry.parse(id, entries.get(id)))
-                .filter(entry -> Objects.equals(entry.group(), own.group()))
-                .collect(Collectors.toList());
     }
 }

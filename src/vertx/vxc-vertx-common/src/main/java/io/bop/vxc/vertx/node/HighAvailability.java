@@ -1,69 +1,88 @@
 package io.bop.vxc.vertx.node;
 
-import io.bop.vxc.VxcClient;
+import io.vertx.core.VertxException;
 import io.vertx.core.spi.cluster.NodeListener;
+import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Makes every HA verticle run exactly once across lost sessions, partitions and restores. Connects the node's life
- * cycle with {@link HaVerticles}, {@link HaRegistry} and {@link HaFailover}. Thread-safe.
+ * cycle with {@link HaDecisions}, {@link HaRegistry} and {@link HaFailover}. Thread-safe.
+ *
+ * <p>HA has its own view of the members. It omits a node whose session has {@linkplain Mark#OUTLASTED outlasted} its
+ * grace period, so that a lock does not delay the failover.
  */
 final class HighAvailability {
+    private static final String NO_GROUP = "{\"verticles\":[],\"group\":\"__vxc.withoutHa\"}";
+
     private final ClusterNode node;
     private final String self;
     private final Sessions sessions;
     private final Membership members;
-    private final HaVerticles verticles;
+    private final HaDecisions decisions;
     private final HaRegistry registry;
     private final HaFailover failover;
     private final int quorumSize;
     private final AtomicBoolean enabled = new AtomicBoolean();
+    private Set<String> outlasted = Collections.emptySet(); // guarded by this
     private volatile boolean closing; // Vert.x must not wait for the cluster
     private volatile CompletionStage<?> entryRemoved = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> returned = new CompletableFuture<>(); // when the node is next back or gone
     private volatile CompletableFuture<Void> mayLoseQuorum = CompletableFuture.completedFuture(null);
 
-    HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client,
-            int quorumSize) {
+    /** @param starter see {@link HaActions} */
+    HighAvailability(ClusterNode node, Executor starter, int quorumSize) {
         this.node = node;
         self = node.id();
-        this.sessions = sessions;
-        this.members = members;
+        sessions = node.sessions;
+        members = node.members.newSubset();
         this.quorumSize = quorumSize;
-        verticles = new HaVerticles(self, node.vertx(), log, this::publish, sessions::dispatchAfter);
-        registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
-        failover = new HaFailover(self, sessions, members, verticles, registry, quorumSize);
+        decisions = new HaDecisions(self, quorumSize, new HaActions(node, starter, this::publish, this::recount));
+        registry = new HaRegistry(node, node.log(), sessions, node::client, decisions::entry, this::observe);
+        failover = new HaFailover(self, sessions, members, decisions, registry);
     }
 
     private void publish() {
         registry.publish();
     }
 
+    private void recount() {
+        failover.repeat(failover::resume);
+    }
+
     private void observe(String id, String entry) {
-        if (!verticles.isEmpty()) {
-            verticles.yieldTo(HaEntry.parse(id, entry));
+        if (!decisions.isEmpty()) {
+            decisions.yieldTo(HaEntry.parse(id, entry));
         }
         failover.entryWritten(id);
     }
 
+    /** Returns false unless this is Vert.x's HA listener. */
     boolean supervise(NodeListener listener) {
-        boolean supervised = failover.supervise(listener);
-        if (supervised && quorumSize == 0) {
+        if (!HaFailover.isOfVertx(listener)) {
+            return false;
+        }
+        enable();
+        failover.supervise(listener);
+        if (quorumSize == 0) {
             node.log().warn("cannot read Vert.x's quorumSize, because Vert.x did not discover this cluster manager;"
                     + " if it is above 1, an HA verticle may briefly run twice after a partition. Merge the files"
                     + " META-INF/services/io.vertx.core.spi.VertxServiceProvider in the fat jar");
         }
-        return supervised;
+        return true;
     }
 
     /** A node with HA must learn ahead of time that its session may expire. May be repeated. */
     void enable() {
         if (enabled.compareAndSet(false, true)) {
+            updateView();
             node.session.suspendAhead();
             registry.follow();
         }
@@ -71,6 +90,23 @@ final class HighAvailability {
 
     boolean isEnabled() {
         return enabled.get();
+    }
+
+    /** See {@link HaDecisions#isStarting}. */
+    boolean isStarting() {
+        return decisions.isStarting();
+    }
+
+    synchronized void membersChanged(Set<String> outlastedNodes) {
+        outlasted = outlastedNodes;
+        if (isEnabled()) {
+            updateView();
+        }
+    }
+
+    private synchronized void updateView() {
+        members.update(node.members.latest().stream().filter(id -> id.equals(self) || !outlasted.contains(id))
+                .collect(Collectors.toList()));
     }
 
     // ---- Vert.x's blocking calls of the HA map ----
@@ -81,12 +117,18 @@ final class HighAvailability {
 
     /** A missing entry can cost Vert.x its quorum, so it is withheld for the reason given at {@link #cutOff}. */
     String get(Object id) {
+        if (decisions.isEnabled() && !failover.isSupervising()) { // Vert.x's first count, which is part of its start
+            throw new VertxException("cannot enable HA: the cluster manager has not recognized Vert.x's HA listener, so"
+                    + " verticles could run twice after a partition. Use a supported Vert.x version, and do not"
+                    + " relocate its classes or wrap its NodeListener", true);
+        }
         String entry = failover.get(id);
         if (entry != null) {
             return entry;
         }
         mayLoseQuorum.join();
-        return failover.placeholder(id);
+        // Vert.x would poll for the entry of a member, and then count its quorum on a timer that cannot be delayed.
+        return failover.isSupervising() && node.members.nodes().contains(id) ? NO_GROUP : null;
     }
 
     Map<String, String> entries() {
@@ -95,9 +137,9 @@ final class HighAvailability {
 
     /** Returns the previous entry. */
     String putOwn(String json) {
-        HaEntry previous = verticles.entry();
+        HaEntry previous = decisions.entry();
         enable();
-        verticles.report(json);
+        decisions.report(json, node.vertx().deploymentIDs(), Thread.currentThread().getContextClassLoader());
         if (closing) {
             registry.publish();
         } else {
@@ -109,7 +151,7 @@ final class HighAvailability {
     /** Returns whether the caller still has to remove the entry from the cluster. */
     boolean prepareRemoval(Object id) {
         if (self.equals(id)) {
-            verticles.withdraw();
+            decisions.withdraw();
             if (closing || isCutOff()) { // a node that is cut off may have a session, and must not be failed over
                 entryRemoved = registry.deleteOwn();
                 return false;
@@ -121,61 +163,53 @@ final class HighAvailability {
     // ---- the node's life cycle ----
 
     /**
-     * Stops the verticles. The returned task withdraws Vert.x's quorum once they have stopped or the node is back.
-     * Before that, Vert.x would suspend them too, and later restart a second copy.
+     * Stops the verticles, and withdraws Vert.x's quorum once they have stopped or the node is back. Before that,
+     * Vert.x would suspend them too, and later restart a second copy.
      */
-    Runnable cutOff() {
+    void cutOff() {
         CompletableFuture<Void> wait = new CompletableFuture<>();
         mayLoseQuorum = wait; // before the registry releases a count that is in progress
         registry.cutOff();
-        CompletableFuture<Void> stopped = verticles.cutOff();
+        CompletableFuture<Void> stopped = decisions.cutOff();
         node.urgentStops().add(stopped);
         Stages.then(CompletableFuture.anyOf(stopped, returned), () -> wait.complete(null));
-        return () -> {
+        members.cutOff();
+        members.runWithoutNodes(failover, () -> {
             wait.join();
             failover.recountQuorum();
-        };
+        });
+    }
+
+    void sessionLost() {
+        members.sessionLost();
     }
 
     /**
-     * The node has a new session. Completes when it has yielded the verticles that other nodes took over.
+     * The node has returned from an absence. Completes when it has yielded the verticles that other nodes took over.
      *
      * @param deadlineNs until when it waits for failovers in progress
-     * @param current false once that session is lost too
+     * @param current false once it is cut off again
      */
-    CompletionStage<Void> rejoined(long deadlineNs, BooleanSupplier current) {
+    CompletionStage<Void> settle(long deadlineNs, BooleanSupplier current) {
         CompletableFuture<Void> settled = new CompletableFuture<>();
         settle(deadlineNs, current, settled);
         return settled;
     }
 
     private void settle(long deadlineNs, BooleanSupplier current, CompletableFuture<Void> settled) {
-        if (!verticles.isEnabled() || !current.getAsBoolean()) {
+        if (!decisions.isEnabled() || !current.getAsBoolean()) {
             settled.complete(null);
             return;
         }
         Stages.whenDone(registry.read(), (entries, failure) -> {
-            if (failure != null || System.nanoTime() - deadlineNs < 0 && isUnsettled(entries)) {
+            if (failure != null
+                    || System.nanoTime() - deadlineNs < 0 && decisions.isUnsettled(entries, members::isMember)) {
                 sessions.later(() -> settle(deadlineNs, current, settled));
-                return;
+            } else {
+                decisions.settle(entries);
+                settled.complete(null);
             }
-            boolean failedOver = entries.remove(self) == null;
-            entries.forEach((id, text) -> {
-                HaEntry entry = HaEntry.parse(id, text);
-                verticles.yieldTo(entry);
-                if (failedOver && !entry.hasIdentities()) {
-                    verticles.yieldToSimilar(entry);
-                }
-            });
-            settled.complete(null);
         });
-    }
-
-    /** The node that takes over the verticles of another removes its entry once they run. */
-    private boolean isUnsettled(Map<String, String> entries) {
-        boolean takeoverPossible = !verticles.isEmpty() && entries.containsKey(self)
-                && entries.keySet().stream().anyMatch(id -> !id.equals(self) && members.isMember(id));
-        return takeoverPossible || failover.orphaned(entries).stream().anyMatch(entry -> !entry.verticles.isEmpty());
     }
 
     /** The node's membership is certain. Completes after an attempt to publish its entry. */
@@ -183,18 +217,22 @@ final class HighAvailability {
         CompletableFuture<Void> awaited = returned;
         returned = new CompletableFuture<>();
         awaited.complete(null);
-        verticles.back();
+        decisions.back();
         registry.back();
-        if (verticles.isEnabled()) {
+        if (decisions.isEnabled()) {
             registry.follow();
         }
         return registry.publish();
     }
 
-    /** Vert.x has been notified of the other nodes. */
-    void restartVerticles() {
-        failover.resume();
-        verticles.startStopped();
+    /** Notifies Vert.x of the changes that it has missed, and then restarts the verticles. */
+    void connected() {
+        if (members.back()) {
+            failover.repeat(() -> {
+                failover.resume();
+                decisions.startStopped();
+            });
+        }
     }
 
     /** Vert.x begins to close. */

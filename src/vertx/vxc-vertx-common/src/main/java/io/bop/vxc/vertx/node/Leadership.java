@@ -11,15 +11,20 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Leadership {
     final HeldLock lock;
+    /** That of the lock, or 0 for a separate lock session. */
+    final long session;
     /** Completes with the reason when the leader must stop. The lock is released only after it has. */
     final CompletableFuture<String> end = new CompletableFuture<>();
     /** Completes when the leader has stopped. */
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    /** Why the verticle has failed to start although it is deployed, or null; see {@link SingletonVerticle}. */
+    volatile Throwable startFailure;
     private final ClusterNode node;
 
     Leadership(ClusterNode node, HeldLock lock) {
         this.node = node;
         this.lock = lock;
+        session = node.client().lockSession();
         lock.lost().thenAccept(end::complete);
     }
 

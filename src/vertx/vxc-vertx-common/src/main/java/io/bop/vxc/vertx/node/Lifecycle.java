@@ -17,6 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
  *          SETTLING ← REJOINING ←→ BACKING_OFF          any state → LEFT
  * </pre>
  *
+ * <p>If a lock keeps the session alive beyond its grace period, other nodes still take over the HA verticles. The end
+ * of the grace period therefore passes through the same states as a doubt, but suspends only HA.
+ *
  * <p>An action that takes time receives a step number, and reports it to {@link #done} or {@link #failed}. Each
  * transition starts a new step, so the result of an outdated action is ignored.
  *
@@ -27,7 +30,7 @@ final class Lifecycle {
         NEW,
         JOINING,
         CONNECTED,
-        /** The session may have expired, so exclusive work is stopped. */
+        /** The session or its grace period may have expired, so exclusive work is stopped. */
         SUSPENDED,
         /** The session is certain again, and the node publishes its HA entry. */
         RESUMING,
@@ -46,7 +49,10 @@ final class Lifecycle {
         /** Restarts what was stopped, and notifies the listeners. */
         void connect();
 
-        /** Stops the work that another node may take over. */
+        /** Stops the HA verticles, which another node may take over. */
+        void suspendHa();
+
+        /** Reports that the membership is in doubt. HA is already suspended. May be repeated. */
         void suspend();
 
         /** Reports that the membership has ended. The node is already suspended. */
@@ -71,6 +77,7 @@ final class Lifecycle {
     private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
     private volatile long step;
     private boolean doubtful; // the current session
+    private boolean graceEnding; // that of the current session
     private String lossWhileJoining; // the reason, or null
 
     /** @param rejoins whether a lost session is replaced */
@@ -129,6 +136,7 @@ final class Lifecycle {
 
     void sessionOpened() {
         doubtful = false;
+        graceEnding = false;
         lossWhileJoining = null;
     }
 
@@ -139,8 +147,16 @@ final class Lifecycle {
 
     void sessionConfirmed() {
         doubtful = false;
-        if (move(State.SUSPENDED, State.RESUMING)) {
-            actions.resume(step);
+        resumeIfCertain();
+    }
+
+    /** @param ending false when the session has been resumed */
+    void graceEnding(boolean ending) {
+        graceEnding = ending;
+        if (ending) {
+            suspendHa();
+        } else {
+            resumeIfCertain();
         }
     }
 
@@ -176,8 +192,8 @@ final class Lifecycle {
             actions.settle(step);
         } else if (move(State.RESUMING, State.CONNECTED)) {
             actions.connect();
-        } else if (move(State.SETTLING, State.SUSPENDED) && !doubtful) {
-            sessionConfirmed();
+        } else if (move(State.SETTLING, State.SUSPENDED)) {
+            resumeIfCertain();
         }
     }
 
@@ -189,8 +205,21 @@ final class Lifecycle {
     }
 
     private void suspend() {
-        if (move(State.CONNECTED, State.SUSPENDED) || move(State.RESUMING, State.SUSPENDED)) {
+        suspendHa();
+        if (state() == State.SUSPENDED) {
             actions.suspend();
+        }
+    }
+
+    private void suspendHa() {
+        if (move(State.CONNECTED, State.SUSPENDED) || move(State.RESUMING, State.SUSPENDED)) {
+            actions.suspendHa();
+        }
+    }
+
+    private void resumeIfCertain() {
+        if (!doubtful && !graceEnding && move(State.SUSPENDED, State.RESUMING)) {
+            actions.resume(step);
         }
     }
 

@@ -5,6 +5,12 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcLock;
 import io.bop.vxc.core.Ordering;
+import io.bop.vxc.vertx.data.FencedLock;
+import io.bop.vxc.vertx.data.LockTimeoutException;
+import io.bop.vxc.vertx.impl.Owner;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.shareddata.Lock;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -24,10 +30,59 @@ final class Locks {
     }
 
     /**
+     * Acquires a lock for the application. The verticle of the context {@linkplain io.bop.vxc.vertx.impl.Owners owns}
+     * the acquire, and then the lock.
+     *
+     * @param context that on which the caller receives the lock
+     */
+    CompletionStage<Lock> lock(String name, long waitMs, Context context) {
+        Thread thread = Vertx.currentContext() == null ? Thread.currentThread() : null;
+        Owner owner = node.owners.of(context);
+        CompletableFuture<Lock> result = new CompletableFuture<>();
+        if (owner != null && owner.isReleased()) { // not at once, because the caller may retry without a pause
+            Threads.after(Sessions.RETRY_MS, () -> result.completeExceptionally(ownerStopped(name)));
+            return result;
+        }
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        Runnable disown = owner == null ? () -> { } : owner.onRelease(() -> stopped.complete(null));
+        Stages.whenDone(acquire(name, waitMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, stopped, node.order.ofHolder()),
+                (granted, failure) -> {
+                    if (failure != null || !granted.isPresent()) {
+                        disown.run();
+                        result.completeExceptionally(stopped.isDone() ? ownerStopped(name)
+                                : failure != null ? failure : new LockTimeoutException(name));
+                        return;
+                    }
+                    HeldLock held = granted.get();
+                    Runnable unbind = node.holders.acquired(context, thread, held);
+                    Stages.then(stopped, () -> {
+                        result.completeExceptionally(ownerStopped(name));
+                        revoke(held, context);
+                    });
+                    result.complete(new FencedLock(node, held, context, this::release, () -> {
+                        unbind.run();
+                        disown.run();
+                    }));
+                });
+        return result;
+    }
+
+    private static VxcException ownerStopped(String name) {
+        return VxcException.failed(VxcError.ECANCELED,
+                "cannot acquire lock " + name + ": the cluster manager has stopped the calling verticle");
+    }
+
+    private void revoke(HeldLock lock, Context holder) {
+        node.holders.revoked(holder);
+        release(lock);
+        lock.lost().toCompletableFuture().complete("the cluster manager has stopped the verticle that held it");
+    }
+
+    /**
      * The result is empty if the lock was not granted in time. If the session expires meanwhile, the acquire queues
      * again when the node has rejoined.
      *
-     * @param cancel completes to cancel the acquire; or {@code null}
+     * @param cancel completes to cancel the acquire
      * @param holder receives the lock first; see {@link CallOrder#ofHolder}
      */
     CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt,
@@ -84,7 +139,7 @@ final class Locks {
             if (!node.isActive() || node.session.lifecycle.state() == Lifecycle.State.EXPIRED) {
                 throw VxcException.failed(VxcError.ECANCELED, "this node has left the cluster");
             }
-            if (cancel != null && cancel.toCompletableFuture().isDone()) {
+            if (cancel.toCompletableFuture().isDone()) {
                 throw new CancellationException();
             }
             long session = node.session.id();
@@ -104,9 +159,7 @@ final class Locks {
 
         private CompletionStage<Optional<HeldLock>> send(VxcLock lock, long restMs) {
             CompletionStage<Optional<HeldLock>> granted = lock.direct().ordered(ordering).acquire(restMs, onDoubt);
-            if (cancel != null) {
-                Stages.then(cancel, () -> granted.toCompletableFuture().cancel(true));
-            }
+            Stages.then(cancel, () -> granted.toCompletableFuture().cancel(true));
             return granted;
         }
     }

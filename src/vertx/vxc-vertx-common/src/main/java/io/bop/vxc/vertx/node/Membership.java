@@ -23,10 +23,10 @@ final class Membership {
 
     private final String self;
     private final boolean emptyWhenCutOff;
-    private final ThreadLocal<List<String>> notifiedView = new ThreadLocal<>();
+    private final ThreadLocal<List<String>> notifiedView;
     private final NodeListeners observers; // see only committed changes
     private final NodeListeners legacyListeners; // see all nodes leave while this one is cut off
-    private NodeListener haListener; // one of the observers, or null
+    private final Supplier<Executor> executors;
     private MemberList members = new MemberList();
     private List<String> latest = members.snapshot(); // the last one from the cluster
     private volatile List<String> view = latest; // what the application sees
@@ -38,13 +38,24 @@ final class Membership {
      * @param executors supplies one for each listener, which may block for minutes while it redeploys verticles
      */
     Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors) {
+        this(self, emptyWhenCutOff, executors, new ThreadLocal<>());
+    }
+
+    private Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors,
+            ThreadLocal<List<String>> notifiedView) {
         this.self = self;
+        this.executors = executors;
+        this.notifiedView = notifiedView;
         this.emptyWhenCutOff = emptyWhenCutOff;
         observers = new NodeListeners(executors, notifiedView);
         legacyListeners = new NodeListeners(executors, notifiedView);
     }
 
-    /** Adds a listener of the application. */
+    /** Returns an independent membership. In its listeners, {@link #nodes} of this one returns their view too. */
+    Membership newSubset() {
+        return new Membership(self, false, executors, notifiedView);
+    }
+
     synchronized void listener(NodeListener listener) {
         (emptyWhenCutOff ? legacyListeners : observers).add(listener);
     }
@@ -53,15 +64,15 @@ final class Membership {
         (emptyWhenCutOff ? legacyListeners : observers).remove(listener);
     }
 
-    synchronized void haListener(NodeListener listener) {
-        haListener = listener;
-        observers.add(listener);
-    }
-
     /** Returns an immutable list: in a listener the view of its notification, elsewhere that of the application. */
     List<String> nodes() {
         List<String> notified = notifiedView.get();
         return notified != null ? notified : view;
+    }
+
+    /** Returns the cluster's latest view, even while this node is cut off. Immutable. */
+    synchronized List<String> latest() {
+        return latest;
     }
 
     /** Whether the cluster's latest view has the node, even while this node is cut off. */
@@ -74,11 +85,16 @@ final class Membership {
         return beforeCutOff != null && !beforeCutOff.stream().allMatch(members::contains);
     }
 
-    /** Runs a notification on the HA listener's thread with the current view, unless this node is cut off. */
-    synchronized void repeat(Runnable notification) {
+    /** Runs a notification on the listener's thread with the current view, unless this node is cut off. */
+    synchronized void repeat(NodeListener listener, Runnable notification) {
         if (beforeCutOff == null) {
-            observers.run(haListener, view, notification);
+            observers.run(listener, view, notification);
         }
+    }
+
+    /** Runs a notification on the listener's thread with an empty view. */
+    synchronized void runWithoutNodes(NodeListener listener, Runnable notification) {
+        observers.run(listener, NONE, notification);
     }
 
     /** Replaces the view. */
@@ -116,15 +132,12 @@ final class Membership {
     /**
      * The session may have expired. Changes are withheld until the node {@linkplain #back is back}: a paused JVM reads
      * old events when it resumes, and the nodes that they report as gone may have returned since.
-     *
-     * @param ha runs on the HA listener's thread with an empty view
      */
-    synchronized void cutOff(Runnable ha) {
+    synchronized void cutOff() {
         if (beforeCutOff == null) {
             beforeCutOff = view;
             deferred = new ArrayList<>();
             view = emptyWhenCutOff ? NONE : view;
-            observers.run(haListener, NONE, ha);
             legacyListeners.report(NONE, orSelf(others(beforeCutOff, NONE)), NONE);
         }
     }
@@ -134,14 +147,10 @@ final class Membership {
         deferred = null;
     }
 
-    /**
-     * The node is certain to be a member.
-     *
-     * @param ha runs on the HA listener's thread after it was notified
-     */
-    synchronized void back(Runnable ha) {
+    /** The node is certain to be a member. Returns whether it was cut off. */
+    synchronized boolean back() {
         if (beforeCutOff == null) {
-            return;
+            return false;
         }
         List<String> before = beforeCutOff;
         beforeCutOff = null;
@@ -153,7 +162,7 @@ final class Membership {
             deferred = null;
         }
         legacyListeners.report(view, others(before, view), orSelf(others(view, NONE)));
-        observers.run(haListener, view, ha);
+        return true;
     }
 
     /** A node's own changes are never reported: Vert.x would fail over to itself. */

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Where the event bus of each node listens. Lookups ask the cluster. A copy of all members' addresses lets the event
@@ -23,10 +24,14 @@ final class NodeDirectory {
     private final Sessions sessions;
     private final Membership members;
     private final Outage outage;
+    private final Runnable changed;
     private final Map<String, byte[]> infos = new HashMap<>(); // of members only
+    private final Map<String, Mark> marks = new HashMap<>(); // of the few members that have one
     private Set<String> newerThanRead; // nodes with an event since the read in flight was sent, or null
 
-    NodeDirectory(Supplier<VxcNodes> registry, Sessions sessions, Membership members, Outage outage) {
+    /** @param changed runs after each event or read, which may have changed the members or their marks */
+    NodeDirectory(Supplier<VxcNodes> registry, Sessions sessions, Membership members, Outage outage, Runnable changed) {
+        this.changed = changed;
         this.registry = registry;
         this.sessions = sessions;
         this.members = members;
@@ -49,11 +54,20 @@ final class NodeDirectory {
         });
     }
 
+    Mark markOf(String id) {
+        return marks.getOrDefault(id, Mark.NONE);
+    }
+
+    Set<String> marked(Mark mark) {
+        return marks.keySet().stream().filter(id -> marks.get(id) == mark).collect(Collectors.toSet());
+    }
+
     /** Applies an event. An empty info removes nothing. */
     void put(String id, byte[] info) {
         if (store(id, info) && newerThanRead != null) {
             newerThanRead.add(id);
         }
+        changed.run();
     }
 
     private boolean store(String id, byte[] info) {
@@ -61,12 +75,14 @@ final class NodeDirectory {
         boolean usable = info != null && info.length > 0 && members.isMember(id);
         if (usable) {
             infos.put(id, info);
+            marks.compute(id, (same, old) -> Mark.of(info) == Mark.NONE ? null : Mark.of(info));
         }
         return usable;
     }
 
     void remove(String id) {
         infos.remove(id);
+        marks.remove(id);
     }
 
     /** The membership was read again, so events may have been missed. */
@@ -75,6 +91,8 @@ final class NodeDirectory {
         Set<String> newer = new HashSet<>();
         newerThanRead = newer;
         infos.keySet().removeIf(id -> !members.isMember(id));
+        marks.keySet().retainAll(infos.keySet());
+        changed.run();
         Stages.whenDone(Stages.of(() -> registry.get().list()), (all, failure) -> {
             if (newerThanRead != newer) {
                 return;
@@ -83,6 +101,7 @@ final class NodeDirectory {
                 newerThanRead = null;
                 all.entrySet().stream().filter(each -> !newer.contains(each.getKey()))
                         .forEach(each -> store(each.getKey(), each.getValue()));
+                changed.run();
             } else if (!Stages.isSessionOver(failure)) { // otherwise the next session reloads
                 sessions.dispatchAfter(Sessions.RETRY_MS, () -> {
                     if (newerThanRead == newer) {

@@ -10,6 +10,7 @@ import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.VertxException;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,8 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     private long graceMsMin; // guarded by this
     private byte[] clusterId; // of that session
     private long epoch;
+    private boolean unmarking; // a write of the info is in flight, or about to be retried
+    private boolean outlasted; // other nodes may have begun a failover, for which this one has not waited yet
 
     NodeSession(ClusterNode node, Host host) {
         this.node = node;
@@ -117,7 +120,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         try {
             client = VxcClient.create(options()
                     .closeGraceMs(Math.max(config.closeGraceMs(), lockGraceMs()))
-                    .withdrawRegistrationsMs(config.closeGraceMs())
+                    .markNodeMs(config.closeGraceMs())
                     .locksOutlastGrace(!config.closeGraceForLocks())
                     .deltaEvents(true)
                     .transientObjects(true) // the Vert.x API cannot destroy a map
@@ -195,19 +198,26 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
 
     @Override
     public void connect() {
-        node.members.back(node.ha::restartVerticles);
+        node.members.back();
+        node.ha.connected();
         node.connection.connected();
+    }
+
+    @Override
+    public void suspendHa() {
+        node.ha.cutOff();
     }
 
     @Override
     public void suspend() {
         node.connection.suspended();
-        node.members.cutOff(node.ha.cutOff());
+        node.members.cutOff();
     }
 
     @Override
     public void lose(String reason) {
         node.members.sessionLost();
+        node.ha.sessionLost();
         node.connection.lost();
         String message = "node " + node.id() + " has lost its cluster membership (" + reason + ") and is ";
         if (config.onExpired() == VxcConfig.OnExpired.CLOSE) {
@@ -226,7 +236,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     @Override
     public void restoreRegistrations() {
         log.warn("node " + node.id() + " registers its consumers again, because it was disconnected for longer than"
-                + " closeGraceMs");
+                + " its grace period");
         node.registrations.restoreOwn();
     }
 
@@ -298,7 +308,12 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         obstacle = null;
         refusal = null;
         backoff.reset();
-        settle(step, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS));
+        outlasted = false;
+        settle(step, settleDeadlineNs());
+    }
+
+    private static long settleDeadlineNs() {
+        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS);
     }
 
     /** An outage or a site failover expires all sessions together, and their nodes rejoin within moments. */
@@ -306,17 +321,63 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         if (lifecycle.isCurrent(step) && node.members.missesNodes() && System.nanoTime() - deadlineNs < 0) {
             node.sessions.later(() -> settle(step, deadlineNs));
         } else {
-            finish(step, node.ha.rejoined(deadlineNs, () -> lifecycle.isCurrent(step)));
+            finish(step, node.ha.settle(deadlineNs, () -> lifecycle.isCurrent(step)));
         }
     }
 
+    /** The session has survived, but a mark may have let other nodes take over the HA verticles. */
     @Override
     public void resume(long step) {
-        finish(step, node.ha.back());
+        if (!node.ha.isEnabled()) {
+            finish(step, node.ha.back());
+            return;
+        }
+        Stages.whenDone(node.registry().get(node.id()), node.dispatcher, (info, failure) -> {
+            if (!lifecycle.isCurrent(step)) {
+                return;
+            }
+            if (failure != null || Mark.of(info) == Mark.OUTLASTED) {
+                node.sessions.later(() -> resume(step));
+            } else if (outlasted) {
+                Stages.whenDone(node.ha.settle(settleDeadlineNs(), () -> lifecycle.isCurrent(step)), node.dispatcher,
+                        (done, none) -> {
+                            if (lifecycle.isCurrent(step)) {
+                                outlasted = false;
+                                finish(step, node.ha.back());
+                            }
+                        });
+            } else {
+                finish(step, node.ha.back());
+            }
+        });
     }
 
     private void finish(long step, CompletionStage<?> action) {
         Stages.whenDone(action, node.dispatcher, (done, failure) -> events().done(step));
+    }
+
+    // ---- marks ----
+
+    /** The members or their {@linkplain Mark marks} may have changed. */
+    void membersChanged() {
+        Set<String> closed = node.directory.marked(Mark.CLOSED);
+        closed.remove(node.id());
+        node.registrations.setDisconnected(closed);
+        node.ha.membersChanged(node.directory.marked(Mark.OUTLASTED));
+        outlasted |= node.directory.markOf(node.id()) == Mark.OUTLASTED;
+        removeOwnMark();
+    }
+
+    /** A node receives its own mark only after it has reconnected. */
+    private void removeOwnMark() {
+        if (!unmarking && node.directory.markOf(node.id()) != Mark.NONE) {
+            unmarking = true;
+            Stages.whenDone(Stages.of(() -> node.registry().setInfo(info())), (done, failure) ->
+                    node.dispatchAfter(Sessions.RETRY_MS, () -> {
+                        unmarking = false;
+                        removeOwnMark();
+                    }));
+        }
     }
 
     // ---- notifications ----
@@ -376,6 +437,17 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
             log.info("the cluster is responding again: node " + node.id() + " is still a member");
         }
         events().sessionConfirmed();
+    }
+
+    @Override
+    public void graceEnding(boolean ending) {
+        if (node.ha.isEnabled()) {
+            if (ending) {
+                log.warn("node " + node.id() + " has not reconnected within its grace period: it stays a member, but"
+                        + " its HA verticles are stopped until the cluster responds");
+            }
+            events().graceEnding(ending);
+        }
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.core.Ordering;
 import io.bop.vxc.vertx.node.AddressList.Change;
 import io.vertx.core.spi.cluster.RegistrationInfo;
-import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -46,6 +45,7 @@ final class Registrations {
     private final Outage outage;
     private final OwnRegistrations own;
     private final AddressCache cache;
+    private final Routes routes;
     private final Set<String> urgent = new LinkedHashSet<>();
     private final Set<String> coalesced = new LinkedHashSet<>();
     private boolean timerSet;
@@ -62,6 +62,7 @@ final class Registrations {
         this.outage = outage;
         own = new OwnRegistrations(dispatcher, client, sessions, node.config().timeoutMs());
         cache = new AddressCache(self, client, sessions, this::changed);
+        routes = new Routes(node.vertx(), host);
     }
 
     // ---- what Vert.x asks for ----
@@ -95,7 +96,7 @@ final class Registrations {
             List<Registration> unknown = new ArrayList<>();
             return outage.withFallback(() -> client.get().registrations().ordered(Ordering.URGENT).get(address),
                             () -> own.at(address).isEmpty() ? null : unknown)
-                    .thenApply(rows -> answer(address, rows == unknown ? null : rows));
+                    .thenApply(rows -> routes.select(address, answer(address, rows == unknown ? null : rows)));
         });
     }
 
@@ -164,6 +165,19 @@ final class Registrations {
 
     // ---- updates ----
 
+    /** Sets the other nodes whose consumers {@linkplain Routes rank last}. */
+    void setDisconnected(Set<String> nodes) {
+        routes.setDisconnected(nodes, changed -> {
+            for (String address : cache.addresses()) {
+                AddressList list = cache.get(address);
+                if (list != null && !Collections.disjoint(list.nodes(), changed)) {
+                    urgent.add(address);
+                }
+            }
+            flush();
+        });
+    }
+
     private void changed(String address, Change change) {
         if (change == Change.NONE) {
             return;
@@ -207,6 +221,6 @@ final class Registrations {
         if (all.isEmpty()) {
             cache.remove(address);
         }
-        host.registrationsUpdated(new RegistrationUpdateEvent(address, all));
+        routes.update(address, all);
     }
 }

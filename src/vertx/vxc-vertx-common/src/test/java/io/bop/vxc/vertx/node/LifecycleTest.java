@@ -17,6 +17,8 @@ class LifecycleTest {
     private Lifecycle node = create(true);
 
     /** Records the name of each action, and the step of those that have one. */
+    private boolean graceEnding;
+
     private Lifecycle create(boolean rejoins) {
         Lifecycle created = new Lifecycle((Lifecycle.Actions) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Lifecycle.Actions.class}, (self, method, arguments) -> {
@@ -43,7 +45,7 @@ class LifecycleTest {
     private void loseTheSession() {
         node.joined();
         node.sessionLost("expired");
-        expect(State.REJOINING, "connect", "suspend", "lose", "rejoin");
+        expect(State.REJOINING, "connect", "suspendHa", "suspend", "lose", "rejoin");
     }
 
     @Test
@@ -55,9 +57,22 @@ class LifecycleTest {
         node.sessionDoubtful();
         node.sessionConfirmed();
         node.done(first);
-        expect(State.RESUMING, "connect", "suspend", "resume", "suspend", "resume");
+        expect(State.RESUMING, "connect", "suspendHa", "suspend", "resume", "suspendHa", "suspend", "resume");
         node.done(step());
         expect(State.CONNECTED, "connect");
+    }
+
+    @Test
+    void theEndOfTheGracePeriodSuspendsOnlyHa() {
+        node.joined();
+        node.graceEnding(true);
+        expect(State.SUSPENDED, "connect", "suspendHa");
+        node.sessionDoubtful();
+        node.sessionConfirmed();
+        expect(State.SUSPENDED, "suspend");
+        node.graceEnding(false);
+        node.done(step());
+        expect(State.CONNECTED, "resume", "connect");
     }
 
     @Test
@@ -88,7 +103,7 @@ class LifecycleTest {
         node.sessionLost("expired");
         expect(State.JOINING);
         node.joined();
-        expect(State.REJOINING, "connect", "suspend", "lose", "rejoin");
+        expect(State.REJOINING, "connect", "suspendHa", "suspend", "lose", "rejoin");
     }
 
     @Test
@@ -107,7 +122,7 @@ class LifecycleTest {
         node.joined();
         node.sessionLost("expired");
         node.sessionLost("expired");
-        expect(State.EXPIRED, "connect", "suspend", "lose", "closeVertx");
+        expect(State.EXPIRED, "connect", "suspendHa", "suspend", "lose", "closeVertx");
     }
 
     @Test
@@ -130,11 +145,13 @@ class LifecycleTest {
             boolean certain = true;
             for (int i = random.nextInt(20); i > 0; i--) {
                 certain = randomEvent(random, certain);
-                boolean working = actions.lastIndexOf("connect") > actions.lastIndexOf("suspend");
+                boolean working = actions.lastIndexOf("connect") > actions.lastIndexOf("suspendHa");
                 assertEquals(node.state() == State.CONNECTED, working);
-                assertTrue(certain || !working);
+                assertTrue(certain && !graceEnding || !working);
             }
             node.sessionConfirmed();
+            node.graceEnding(false);
+            graceEnding = false;
             for (int i = 0; i < 4; i++) {
                 node.done(step());
             }
@@ -145,7 +162,7 @@ class LifecycleTest {
     /** Returns whether the session is free of doubt afterward. */
     private boolean randomEvent(Random random, boolean certain) {
         long recent = steps.get(Math.max(steps.size() - 1 - random.nextInt(2), 0));
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(11)) {
             case 0:
                 node.sessionDoubtful();
                 return false;
@@ -155,7 +172,12 @@ class LifecycleTest {
             case 2:
                 node.sessionLost("expired");
                 node.sessionOpened();
+                graceEnding = false;
                 return true;
+            case 4:
+                graceEnding = random.nextBoolean();
+                node.graceEnding(graceEnding);
+                return certain;
             case 3:
                 node.failed(recent, new IllegalStateException());
                 return certain;

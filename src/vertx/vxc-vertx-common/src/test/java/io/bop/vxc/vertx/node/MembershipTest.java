@@ -41,22 +41,16 @@ class MembershipTest {
         return told;
     }
 
-    private Told listenAsHa() {
-        Told told = new Told();
-        members.haListener(told);
-        return told;
-    }
-
     @Test
     void anApplicationGetsEveryWithheldChangeIfTheSessionSurvives() {
         members.update(Arrays.asList("a", "b"));
         Told told = listen();
-        members.cutOff(() -> { });
+        members.cutOff();
         members.left("a");
         members.joined("a");
         assertEquals(Arrays.asList("a", "b"), members.nodes());
         assertEquals(Collections.emptyList(), told.take());
-        members.back(() -> { });
+        members.back();
         assertEquals(Arrays.asList("-a[b]", "+a[b, a]"), told.take());
     }
 
@@ -64,13 +58,13 @@ class MembershipTest {
     void anApplicationGetsTheNetChangeAfterALostSession() {
         members.update(Arrays.asList("a", "b", "c"));
         Told told = listen();
-        members.cutOff(() -> { });
+        members.cutOff();
         members.left("a");
         members.sessionLost();
         members.update(Arrays.asList("b", "d"));
         members.joined("a");
         assertTrue(members.missesNodes());
-        members.back(() -> { });
+        members.back();
         assertEquals(Arrays.asList("-c[b, d, a]", "+d[b, d, a]"), told.take());
     }
 
@@ -85,16 +79,21 @@ class MembershipTest {
     }
 
     @Test
-    void theHaListenerGetsOnlyRealChanges() {
+    void theListenerOfASubsetSeesItsViewThroughTheWhole() {
         members.update(Arrays.asList("a", "b", "c"));
-        Told told = listenAsHa();
+        Membership subset = members.newSubset();
+        subset.update(Arrays.asList("b", "c"));
+        Told told = new Told();
+        subset.listener(told);
 
-        members.cutOff(() -> told.news.add("first" + members.nodes()));
-        members.cutOff(() -> told.news.add("again"));
-        members.left("c");
-        members.back(() -> told.news.add("last" + members.nodes()));
-        members.back(() -> told.news.add("again"));
-        assertEquals(Arrays.asList("first[]", "-c[a, b]", "last[a, b]"), told.take());
+        subset.cutOff();
+        subset.runWithoutNodes(told, () -> told.news.add("first" + members.nodes()));
+        subset.repeat(told, () -> told.news.add("while cut off"));
+        subset.left("c");
+        assertTrue(subset.back());
+        subset.repeat(told, () -> told.news.add("last" + members.nodes()));
+        assertEquals(Arrays.asList("first[]", "-c[b]", "last[b]"), told.take());
+        assertEquals(Arrays.asList("a", "b", "c"), members.nodes());
     }
 
     @Test
@@ -103,16 +102,16 @@ class MembershipTest {
         members.update(Arrays.asList("a", "b", "c"));
         Told told = listen();
 
-        members.cutOff(() -> { });
+        members.cutOff();
         assertEquals(Arrays.asList("-a[]", "-c[]"), told.take());
         members.update(Arrays.asList("a", "b", "d"));
-        members.back(() -> { });
+        members.back();
         assertEquals(Arrays.asList("-c[a, b, d]", "+a[a, b, d]", "+d[a, b, d]"), told.take());
 
         members.update(Collections.singletonList("b"));
         told.take();
-        members.cutOff(() -> { });
-        members.back(() -> { });
+        members.cutOff();
+        members.back();
         assertEquals(Arrays.asList("-b[]", "+b[b]"), told.take());
     }
 }

@@ -16,7 +16,6 @@ import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -29,13 +28,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -245,11 +242,6 @@ public abstract class BadServers extends Scenario {
         @Override
         public void closeVertx() {
             throw new AssertionError("nothing says so");
-        }
-
-        @Override
-        public Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release) {
-            throw new UnsupportedOperationException("these tests deploy no verticle");
         }
 
         @Override

@@ -144,10 +144,10 @@ public abstract class WatchLifetime extends Scenario {
     }
 
     @Test
-    void aSingletonIsRecognizedWithoutContextClassLoaders() {
+    void aSingletonAndItsChildAreRecognizedWithoutContextClassLoaders() {
         start(new VertxOptions().setDisableTCCL(true));
-        of(singleton(new DeploymentOptions(), this::watch).close());
-        assertClosed(true);
+        of(singleton(new DeploymentOptions(), () -> Future.all(watch(), deploy(this::watch))).close());
+        assertClosed(true, true);
     }
 
     @Test
@@ -155,7 +155,7 @@ public abstract class WatchLifetime extends Scenario {
         start(new VertxOptions());
         ClassLoader own = new ClassLoader(getClass().getClassLoader()) { };
         assertTrue(singleton(new DeploymentOptions().setClassLoader(own), () -> {
-            assertSame(own, Thread.currentThread().getContextClassLoader().getParent());
+            assertSame(own, Thread.currentThread().getContextClassLoader());
             return Future.succeededFuture();
         }).isLeader());
     }

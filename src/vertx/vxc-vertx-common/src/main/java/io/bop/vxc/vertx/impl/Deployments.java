@@ -1,0 +1,31 @@
+package io.bop.vxc.vertx.impl;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+
+/** The operations on the verticles of a Vert.x instance that differ between Vert.x 4 and 5. Thread-safe. */
+public interface Deployments {
+    /** Returns {@code null} for a context without a verticle, and possibly after the undeployment. */
+    Deployment of(Context context);
+
+    /** Returns the deployments that have started and have not finished stopping. */
+    List<Deployment> all();
+
+    /** Returns the context of which this one is a duplicate, such as that of a request, or otherwise itself. */
+    Context unwrap(Context context);
+
+    /** Calls {@code release} after the verticle's {@code stop} or failed start; see {@code ClusterNode.onUndeploy}. */
+    Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release);
+
+    /** Undeploys like {@code Vertx.undeploy}, whose blocking step with HA runs on this executor. */
+    Future<Void> undeploy(String id, ExecutorService blocking);
+
+    /** Calls the start method of a verticle of this Vert.x generation, as Vert.x would. */
+    Future<?> start(Object verticle, Context context);
+
+    Future<?> stop(Object verticle, Context context);
+}

@@ -1,0 +1,199 @@
+package io.bop.vxc.vertx.impl;
+
+import io.vertx.core.Context;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A verticle instance, with what it has opened; see {@link Owners}. Its ancestors are found when they are first needed,
+ * and at the latest when its undeployment begins. If its start fails, what it has opened passes to the verticle that
+ * has deployed it. Thread-safe.
+ */
+public final class Owner {
+    private final Owners owners;
+    private final Context context;
+    private final Deployment deployment; // null if it was undeployed before it opened anything
+    // The following are guarded by this.
+    private final List<String> lineage = new ArrayList<>(); // its id, then those of the known ancestors
+    private final Set<Runnable> releases = new LinkedHashSet<>();
+    private Deployment top; // the last one of the lineage
+    private boolean settled; // the lineage is complete, or can no longer grow
+    private Long singletonSession; // null: not known to be part of a singleton
+    private CompletableFuture<Void> stop; // the manager's, which this undeployment is part of; or null
+    private Owner heir; // after a failed start; or null
+    private boolean released;
+    private Runnable hook; // Vert.x 4 may hold it weakly
+
+    Owner(Owners owners, Context context) {
+        this.owners = owners;
+        this.context = context;
+        deployment = owners.deployments.of(context);
+        top = deployment;
+        lineage.add(context.deploymentID());
+    }
+
+    void attach() {
+        if (deployment == null || !deployment.beforeUndeploy(this::undeploying)) {
+            undeploying(null);
+        }
+        Runnable added = owners.deployments.onUndeploy(context, () -> {
+            undeployed();
+            return CompletableFuture.completedFuture(null);
+        });
+        synchronized (this) {
+            hook = added;
+        }
+    }
+
+    // ---- ancestors ----
+
+    /** Returns the session of the leadership if this verticle is a singleton or descends from one, otherwise null. */
+    public Long singletonSession() {
+        Owner next;
+        synchronized (this) {
+            resolve();
+            if (singletonSession != null || heir == null) {
+                return singletonSession;
+            }
+            next = heir;
+        }
+        return next.singletonSession();
+    }
+
+    /** False while this verticle or an ancestor is starting, because it may yet turn out to be part of a singleton. */
+    public synchronized boolean isSettled() {
+        resolve();
+        return settled;
+    }
+
+    private void resolve() {
+        if (!settled) {
+            boolean started = climb();
+            settled = started || singletonSession != null;
+        }
+    }
+
+    /** Extends the lineage, and returns whether all of it has started. */
+    private boolean climb() {
+        Deployment parent;
+        while (top != null && top.isChild() && (parent = owners.parentOf(top)) != null) {
+            top = parent;
+            lineage.add(parent.id());
+        }
+        for (int i = 0; singletonSession == null && i < lineage.size(); i++) {
+            singletonSession = owners.singletonSessionOf(lineage.get(i));
+        }
+        return top == null || !top.isChild() && owners.vertx.deploymentIDs().contains(top.id());
+    }
+
+    // ---- the end of the verticle ----
+
+    /** @param by the context that has requested it, or {@code null} if that is unknown */
+    private void undeploying(Context by) {
+        Deployment starting;
+        synchronized (this) {
+            boolean started = climb();
+            settled = true;
+            // The outermost stop ends last.
+            lineage.stream().map(owners::stopOf).filter(Objects::nonNull).forEach(each -> stop = each);
+            if (started || stop != null || by == null) {
+                return;
+            }
+            starting = top;
+        }
+        Owner deployer = owners.of(by);
+        boolean ofHa = deployer == null && (starting.isChild() || starting.options().isHa())
+                && owners.haIsStarting.getAsBoolean();
+        synchronized (this) {
+            heir = lineage.contains(by.deploymentID()) ? null : deployer;
+            stop = ofHa ? CompletableFuture.completedFuture(null) : null;
+        }
+    }
+
+    private void undeployed() {
+        CompletableFuture<Void> awaited;
+        Owner next;
+        synchronized (this) {
+            awaited = stop;
+            next = releases.isEmpty() ? null : heir;
+        }
+        if (awaited != null) {
+            awaited.thenRun(this::release);
+        } else if (next != null) {
+            next.onRelease(this::release);
+        }
+    }
+
+    private void release() {
+        List<Runnable> due;
+        synchronized (this) {
+            released = true;
+            due = new ArrayList<>(releases);
+            releases.clear();
+        }
+        due.forEach(Runnable::run);
+    }
+
+    /**
+     * Runs the action once the manager has stopped this verticle, or immediately if it already has.
+     *
+     * @return cancels the action
+     */
+    public Runnable onRelease(Runnable action) {
+        synchronized (this) {
+            if (!released) {
+                releases.add(action);
+                return () -> forget(action);
+            }
+        }
+        action.run();
+        return () -> { };
+    }
+
+    private synchronized void forget(Runnable action) {
+        releases.remove(action);
+    }
+
+    public synchronized boolean isReleased() {
+        return released;
+    }
+
+    // ---- what outlives an HA verticle ----
+
+    /**
+     * Once the manager has stopped this verticle, runs the task and offers the thing to the copy that replaces it.
+     *
+     * @return cancels the call, or withdraws the offer
+     */
+    public Runnable bequeath(Object key, Object thing, Runnable stopped) {
+        CompletableFuture<Void> withdrawn = new CompletableFuture<>();
+        withdrawn.thenRun(onRelease(() -> {
+            stopped.run();
+            if (deployment != null) {
+                withdrawn.thenRun(owners.bequests.add(key, deployment, thing));
+            }
+        }));
+        return () -> withdrawn.complete(null);
+    }
+
+    /** Takes what a stopped copy of this verticle has left under an equal key, or returns {@code null}. */
+    public Object inherit(Object key) {
+        return deployment == null || !owners.bequests.contains(key) || !isPartOfHa() ? null
+                : owners.bequests.take(key, deployment);
+    }
+
+    private boolean isPartOfHa() {
+        List<String> ids;
+        boolean started;
+        synchronized (this) {
+            started = climb();
+            ids = new ArrayList<>(lineage);
+        }
+        return deployment.options().isHa() || !started && owners.haIsStarting.getAsBoolean() || owners.deployments.all()
+                .stream().anyMatch(each -> ids.contains(each.id()) && each.options().isHa());
+    }
+}

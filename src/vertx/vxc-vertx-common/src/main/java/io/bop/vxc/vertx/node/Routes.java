@@ -1,0 +1,106 @@
+package io.bop.vxc.vertx.node;
+
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.DeliveryContext;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Gives the event bus its lists of consumers, and ranks those of {@linkplain Mark#CLOSED disconnected} nodes last. Such
+ * a node may have been killed, or may be back in a moment. It therefore gets every published message, and a sent one
+ * only if no connected node has a consumer.
+ *
+ * <p>The event bus uses one list for both kinds of messages. While a node is disconnected, an interceptor switches the
+ * list whenever the kind changes. Thread-safe.
+ */
+final class Routes {
+    private final Vertx vertx;
+    private final Host host;
+    private final Handler<DeliveryContext<Object>> interceptor = this::intercept;
+    // The following are guarded by this.
+    private final Map<String, List<RegistrationInfo>> mixed = new HashMap<>(); // lists with both kinds of nodes
+    private final Set<String> publishing = new HashSet<>(); // addresses whose latest message was published
+    private Set<String> disconnected = Collections.emptySet();
+
+    Routes(Vertx vertx, Host host) {
+        this.vertx = vertx;
+        this.host = host;
+    }
+
+    /** @param update receives the nodes whose rank has changed, and must {@link #update} their addresses */
+    synchronized void setDisconnected(Set<String> nodes, Consumer<Set<String>> update) {
+        if (nodes.equals(disconnected)) {
+            return;
+        }
+        if (disconnected.isEmpty()) {
+            vertx.eventBus().addOutboundInterceptor(interceptor);
+        }
+        Set<String> changed = new HashSet<>(disconnected);
+        nodes.stream().filter(id -> !changed.remove(id)).forEach(changed::add);
+        disconnected = nodes;
+        update.accept(changed);
+        if (nodes.isEmpty()) {
+            vertx.eventBus().removeOutboundInterceptor(interceptor);
+            mixed.clear();
+            publishing.clear();
+        }
+    }
+
+    synchronized void update(String address, List<RegistrationInfo> all) {
+        host.registrationsUpdated(new RegistrationUpdateEvent(address, select(address, all)));
+    }
+
+    /** Returns the consumers for the next messages to the address. */
+    synchronized List<RegistrationInfo> select(String address, List<RegistrationInfo> all) {
+        if (disconnected.isEmpty()) {
+            return all;
+        }
+        List<RegistrationInfo> connected =
+                all.stream().filter(info -> !disconnected.contains(info.nodeId())).collect(Collectors.toList());
+        if (connected.isEmpty() || connected.size() == all.size()) {
+            mixed.remove(address);
+            return all;
+        }
+        mixed.put(address, all);
+        return publishing.contains(address) ? all : connected;
+    }
+
+    private void intercept(DeliveryContext<Object> delivery) {
+        if (isMixed(delivery)) {
+            host.routeInOrder(() -> route(delivery));
+        } else {
+            delivery.next();
+        }
+    }
+
+    /** Records a published message in any case, because it may be about to cause the lookup of its address. */
+    private synchronized boolean isMixed(DeliveryContext<Object> delivery) {
+        String address = delivery.message().address();
+        if (mixed.containsKey(address)) {
+            return true;
+        }
+        if (!delivery.send() && !disconnected.isEmpty()) {
+            publishing.add(address);
+        }
+        return false;
+    }
+
+    /** Holds the monitor until the event bus has selected the nodes, so that no other thread switches the list. */
+    private synchronized void route(DeliveryContext<Object> delivery) {
+        String address = delivery.message().address();
+        List<RegistrationInfo> all = mixed.get(address);
+        if (all != null && (delivery.send() ? publishing.remove(address) : publishing.add(address))) {
+            update(address, all);
+        }
+        delivery.next();
+    }
+}
