@@ -48,7 +48,10 @@
     <junit4.version>4.13.2</junit4.version>
     <vertx4.version>4.5.38</vertx4.version>
     <vertx5.version>5.2.5</vertx5.version>
-    <vertx5.next.version>5.2.4</vertx5.next.version> <!-- tried beside it; its vertx-web is not published yet -->
+    <!-- The same jars are tested with the oldest supported releases, and with the minor version in between. -->
+    <vertx4.oldest.version>4.5.0</vertx4.oldest.version>
+    <vertx5.oldest.version>5.0.0</vertx5.oldest.version>
+    <vertx5.previous.version>5.1.6</vertx5.previous.version>
     <quarkus.version>3.33.2</quarkus.version> <!-- long-term support; it has Vert.x 4.5 -->
     <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
     <vertx4.health.version>4.5.36</vertx4.health.version>

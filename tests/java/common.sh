@@ -39,6 +39,15 @@ manager() {
     done | paste -sd :
 }
 
+# class_path_with_vertx MODULE VERSION: prints the module's test class path with another release of Vert.x, and with
+# that release's Netty and Jackson. It has only the Vert.x modules that tests/java/oldest/pom.xml lists.
+class_path_with_vertx() {
+    maven -q -f "$root/tests/java/oldest" "-Dvertx.version=$2" "-Dmdep.outputFile=$work/vertx-path" \
+        dependency:build-classpath >&2 || return
+    echo "$(<"$work/vertx-path"):$(tr : '\n' <"$project/$1/target/test-classpath" |
+        grep -vE '/(io/vertx|io/netty|com/fasterxml)/' | paste -sd :)"
+}
+
 # write_config FILE ALLOWED: writes a vxc.json whose manager starts its own vxcd and tolerates a busy machine.
 write_config() {
     cat >"$1" <<END

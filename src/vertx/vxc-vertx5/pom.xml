@@ -15,8 +15,6 @@
 
   <properties>
     <module.name>io.bop.vxc.vertx5</module.name>
-    <discovery.suite>**/suites/BopDiscoveryImplTest.java</discovery.suite>
-    <discovery.assertj.version>3.5.2</discovery.assertj.version>
   </properties>
 
   <dependencyManagement>
@@ -172,116 +170,7 @@
             <vertxVersion>${vertx5.version}</vertxVersion>
           </systemPropertyVariables>
         </configuration>
-        <executions>
-          <execution>
-            <id>integration-test</id>
-            <configuration>
-              <excludes><exclude>${discovery.suite}</exclude></excludes>
-            </configuration>
-          </execution>
-          <!-- what was compiled against the one, run with the next -->
-          <execution>
-            <id>next-vertx-test</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <skip>${skipITs}</skip>
-              <includes>
-                <include>**/HealthIT.java</include>
-                <include>**/JoiningIT.java</include>
-                <include>**/MembersIT.java</include>
-                <include>**/MetricsIT.java</include>
-                <include>**/VersionIT.java</include>
-              </includes>
-              <reportNameSuffix>next</reportNameSuffix>
-              <systemPropertyVariables>
-                <vertxVersion>${vertx5.next.version}</vertxVersion>
-              </systemPropertyVariables>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>io.vertx:vertx-core</classpathDependencyExclude>
-                <classpathDependencyExclude>io.vertx:vertx-health-check</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>io.vertx</groupId>
-                  <artifactId>vertx-core</artifactId>
-                  <version>${vertx5.next.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>io.vertx</groupId>
-                  <artifactId>vertx-health-check</artifactId>
-                  <version>${vertx5.next.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
-          <!-- upstream compiled this suite against an AssertJ that the others' is not compatible with -->
-          <execution>
-            <id>discovery-test</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <skip>${skipITs}</skip>
-              <includes><include>${discovery.suite}</include></includes>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.assertj:assertj-core</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>org.assertj</groupId>
-                  <artifactId>assertj-core</artifactId>
-                  <version>${discovery.assertj.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- For tests/java: the jars that next-vertx-test and discovery-test substitute. -->
-    <profile>
-      <id>ctest</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>substitutes</id>
-                <phase>package</phase>
-                <goals><goal>copy</goal></goals>
-                <configuration>
-                  <stripVersion>true</stripVersion>
-                  <overWriteReleases>true</overWriteReleases>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>io.vertx</groupId>
-                      <artifactId>vertx-core</artifactId>
-                      <version>${vertx5.next.version}</version>
-                      <outputDirectory>${project.build.directory}/next</outputDirectory>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>io.vertx</groupId>
-                      <artifactId>vertx-health-check</artifactId>
-                      <version>${vertx5.next.version}</version>
-                      <outputDirectory>${project.build.directory}/next</outputDirectory>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>org.assertj</groupId>
-                      <artifactId>assertj-core</artifactId>
-                      <version>${discovery.assertj.version}</version>
-                      <outputDirectory>${project.build.directory}/discovery</outputDirectory>
-                    </artifactItem>
-                  </artifactItems>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -9,6 +9,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
@@ -26,6 +27,12 @@ public final class ThisGeneration implements Generation {
     @Override
     public ClusterManager manager(JsonObject config, SSLContext sslContext) {
         return new BopClusterManager(config, sslContext);
+    }
+
+    @Override
+    @SuppressWarnings("deprecation")
+    public Future<Vertx> clustered(ClusterManager manager, VertxOptions options) {
+        return Vertx.clusteredVertx(new VertxOptions(options).setClusterManager(manager));
     }
 
     @Override

@@ -14,8 +14,7 @@ class WebSessionStorageIT extends WebSessionStorage {
     void anotherClusterManagerIsRejected() {
         VertxOptions options = new VertxOptions();
         options.getEventBusOptions().setHost("127.0.0.1");
-        Vertx other = Wait.of(Vertx.builder().with(options).withClusterManager(new FakeClusterManager())
-                .buildClustered().toCompletionStage());
+        Vertx other = Wait.of(new ThisGeneration().clustered(new FakeClusterManager(), options).toCompletionStage());
         try {
             assertRejected(other, new JsonObject(), "has another cluster manager");
         } finally {

@@ -9,6 +9,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
@@ -26,6 +27,11 @@ public final class ThisGeneration implements Generation {
     @Override
     public ClusterManager manager(JsonObject config, SSLContext sslContext) {
         return new BopClusterManager(config, sslContext);
+    }
+
+    @Override
+    public Future<Vertx> clustered(ClusterManager manager, VertxOptions options) {
+        return Vertx.builder().with(options).withClusterManager(manager).buildClustered();
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
@@ -22,6 +23,9 @@ public interface Generation {
     ClusterManager manager(JsonObject config);
 
     ClusterManager manager(JsonObject config, SSLContext sslContext);
+
+    /** Creates a clustered instance. Scenarios cannot use {@code Vertx.builder()}, which Vert.x 4.5.0 lacks. */
+    Future<Vertx> clustered(ClusterManager manager, VertxOptions options);
 
     Future<Candidate> deploySingleton(Vertx vertx, String name, Function<Leadership, Verticle> factory,
             DeploymentOptions options);

@@ -8,7 +8,6 @@ import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
@@ -237,8 +236,7 @@ public abstract class HaRecovery extends Scenario {
         ClusterManager manager = Generation.present().manager(config(server.endpoint()));
         Object wrapper = java.lang.reflect.Proxy.newProxyInstance(getClass().getClassLoader(),
                 new Class<?>[] {ClusterManager.class}, (self, method, arguments) -> method.invoke(manager, arguments));
-        of(of(Vertx.builder().with(new VertxOptions().setHAEnabled(true)).withClusterManager((ClusterManager) wrapper)
-                .buildClustered()).close());
+        of(of(Generation.present().clustered((ClusterManager) wrapper, new VertxOptions().setHAEnabled(true))).close());
         int warnings = System.getProperty("vertxVersion").startsWith("4") ? 0 : 1;
         assertEquals(warnings, said.count("quorumSize", "META-INF/services"));
     }

@@ -33,7 +33,7 @@ public abstract class Joining extends Scenario {
     private static final Generation GENERATION = Generation.present();
 
     private static Future<Vertx> join(ClusterManager manager, VertxOptions options) {
-        return Vertx.builder().with(options).withClusterManager(manager).buildClustered();
+        return GENERATION.clustered(manager, options);
     }
 
     private Vertx joined(ClusterManager manager) {

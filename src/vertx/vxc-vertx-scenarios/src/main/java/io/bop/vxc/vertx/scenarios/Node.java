@@ -57,8 +57,7 @@ final class Node implements AutoCloseable {
     }
 
     static Future<Node> joining(ClusterManager manager, VertxOptions options) {
-        return Vertx.builder().with(options).withClusterManager(manager).buildClustered()
-                .map(vertx -> new Node(vertx, (ClusterManagerBase) manager));
+        return GENERATION.clustered(manager, options).map(vertx -> new Node(vertx, (ClusterManagerBase) manager));
     }
 
     static Node joined(JsonObject config) {
