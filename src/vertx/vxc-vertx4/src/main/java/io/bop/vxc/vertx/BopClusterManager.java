@@ -126,6 +126,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         ClusterManager.super.init(builder);
         if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
             ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
+            UnusedManager.onVertxCreated(message -> new VertxLog().warn(message));
         }
     }
 
@@ -137,6 +138,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void join(Promise<Void> promise) {
+        UnusedManager.onJoin();
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);

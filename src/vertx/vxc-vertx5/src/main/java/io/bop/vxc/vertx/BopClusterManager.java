@@ -124,6 +124,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         ClusterManager.super.init(builder);
         if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
             ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
+            UnusedManager.onVertxCreated(message -> new VertxLog().warn(message));
         }
     }
 
@@ -134,6 +135,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void join(Completable<Void> promise) {
+        UnusedManager.onJoin();
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);
