@@ -53,6 +53,8 @@
     <vertx5.oldest.version>5.0.0</vertx5.oldest.version>
     <vertx5.previous.version>5.1.6</vertx5.previous.version>
     <quarkus.version>3.33.2</quarkus.version> <!-- long-term support; it has Vert.x 4.5 -->
+    <quarkus4.version>4.0.2</quarkus4.version>
+    <quarkus4.vertx.version>5.2.3</quarkus4.vertx.version> <!-- that of its quarkus-bom -->
     <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
     <vertx4.health.version>4.5.36</vertx4.health.version>
     <vertx5.web.version>5.2.3</vertx5.web.version>
@@ -348,6 +350,13 @@
       </activation>
       <modules>
         <module>example-quarkus</module>
+      </modules>
+    </profile>
+    <!-- Only with -Pquarkus4, because Quarkus 4 needs Java 21. -->
+    <profile>
+      <id>quarkus4</id>
+      <modules>
+        <module>example-quarkus4</module>
       </modules>
     </profile>
     <!-- A manager inherits most of its API, so its Javadoc includes the modules that it depends on. -->

@@ -22,7 +22,7 @@ foreach(line IN LISTS lines)
             AND part MATCHES "^(faults|leases|convergence|elections|order-faults|sites|near-cache)$")
         set(options TIER packaging) # both managers share this code, which the gate tests with Vert.x 5
     endif()
-    if(module STREQUAL "example-quarkus")
+    if(module MATCHES "^example-quarkus")
         set(options TIER packaging SERIAL)
     elseif(name MATCHES "^java[.]vxc-junit5.*[.]portable$")
         set(options TIER packaging)
