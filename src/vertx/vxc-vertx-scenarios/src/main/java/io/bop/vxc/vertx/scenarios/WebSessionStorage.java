@@ -171,7 +171,7 @@ public abstract class WebSessionStorage extends WebSessionScenario {
 
     @Test
     void aReadNearExpiryExtendsTheEntryForItsRequestOnly() {
-        for (int percent : new int[] {51, 109, 500}) { // 500: the reader's clock is far ahead
+        for (int percent : new int[] {51, 109}) {
             for (String old : asList(create(store), create(stock))) {
                 age(old, percent);
                 assertCost(2, 1, () -> assertEquals(load(old).id(), load(old).id()));
@@ -183,6 +183,27 @@ public abstract class WebSessionStorage extends WebSessionScenario {
                 assertEquals(1, value(old, "n"));
             }
         }
+    }
+
+    /** The entries outlive their timeout, as after a restore or a reboot. */
+    @Test
+    void aTimedOutSessionNeverReturns() {
+        for (String old : asList(create(store), create(stock))) {
+            Session running = load(old);
+            age(old, 111);
+            assertCost(1, 0, () -> assertNull(load(old)));
+            assertConflict(store.put(running.put("n", 1)), "expired");
+            assertNull(load(old));
+            assertConflict(regenerate(running), "expired");
+        }
+    }
+
+    @Test
+    void aRequestThatOutlastsItsSessionDoesNotReviveIt() {
+        Session session = store.createSession(20);
+        save(session);
+        pause(50);
+        assertCost(1, 0, () -> assertConflict(store.put(session.put("n", 1)), "expired"));
     }
 
     @Test

@@ -21,6 +21,8 @@ import java.util.Map;
  * <p>A write cannot distinguish an expired session from a deleted one, so the entry must outlast the request. A read
  * therefore <i>holds</i> an entry that is older than half its timeout, by restarting its TTL. A read alone must not
  * keep a session alive, so a held entry is not held again, and later reads ignore it once it would have expired.
+ *
+ * <p>The TTL alone does not end a session, because it excludes the time before a restore and during a reboot.
  */
 final class SessionEntry {
     private static final byte[] TYPE = "k:io.vertx.ext.web.sstore.impl.SharedDataSessionImpl\0".getBytes(UTF_8);
@@ -100,8 +102,14 @@ final class SessionEntry {
         return mark != HELD && ageMs() > timeoutMs / 2;
     }
 
+    /** Returns whether new requests must ignore the entry. */
     boolean isExpired() {
-        return mark == HELD && ageMs() > ttlMs();
+        return ageMs() > ttlMs();
+    }
+
+    /** Returns whether running requests must ignore it too. A hold gives them a second TTL. */
+    boolean isGone() {
+        return ageMs() / (mark == HELD ? 2 : 1) > ttlMs();
     }
 
     private long stepMs() {

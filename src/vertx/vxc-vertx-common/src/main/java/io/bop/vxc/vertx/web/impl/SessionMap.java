@@ -53,6 +53,9 @@ public final class SessionMap {
 
     /** Returns whether the entry was as expected, and has been written. {@code null} expects no entry. */
     Future<Boolean> replace(SessionEntry expected, SessionEntry entry) {
+        if (expected != null && expected.isGone()) {
+            return Future.succeededFuture(false);
+        }
         return send(map -> expected == null
                 ? map.putIfAbsent(key(entry.id), entry.bytes, entry.ttlMs()).thenApply(found -> found == null)
                 : map.replaceIf(key(entry.id), expected.bytes, entry.bytes, entry.ttlMs()));

@@ -80,8 +80,10 @@ public final class WebSessions {
             }
             WebSession session = new WebSession(ids);
             SessionEntry entry = decode(bytes, session.data());
-            if (!mayHold || !entry.needsHold()) {
-                return succeededFuture(entry.isExpired() ? null : session.loaded(entry));
+            if (entry.isExpired()) {
+                return succeededFuture();
+            } else if (!mayHold || !entry.needsHold()) {
+                return succeededFuture(session.loaded(entry));
             }
             SessionEntry held = entry.held();
             return map.replace(entry, held).compose(
@@ -97,7 +99,12 @@ public final class WebSessions {
     }
 
     private Future<SessionEntry> read(String id) {
-        return map.get(id).map(bytes -> bytes == null ? null : decode(bytes, new HashMap<>()));
+        return map.get(id).map(this::live);
+    }
+
+    private SessionEntry live(byte[] bytes) {
+        SessionEntry entry = bytes == null ? null : decode(bytes, new HashMap<>());
+        return entry == null || entry.isGone() ? null : entry;
     }
 
     private SessionEntry decode(byte[] bytes, Map<String, Object> values) {
@@ -160,7 +167,7 @@ public final class WebSessions {
         }
         Removal removal = removals.get(base.id);
         return removal != null && removal.get() == session.oldId() // the same instance
-                ? move(session, decode(removal.bytes, new HashMap<>()), entry)
+                ? move(session, live(removal.bytes), entry)
                 : read(base.id).compose(old -> move(session, old, entry));
     }
 
