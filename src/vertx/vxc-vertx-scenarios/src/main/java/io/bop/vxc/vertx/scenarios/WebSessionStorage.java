@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.scenarios;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Arrays.asList;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -20,6 +21,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.sstore.SessionStore;
+import java.util.Arrays;
 import java.util.Date;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -215,14 +217,42 @@ public abstract class WebSessionStorage extends WebSessionScenario {
         assertEquals(size, ((byte[]) value(id, "large")).length);
     }
 
+    /** A value whose class has changed incompatibly. */
+    public static final class Unlinkable extends JsonObject {
+        @Override
+        public int readFromBuffer(int position, Buffer buffer) {
+            throw new NoClassDefFoundError("Cart");
+        }
+    }
+
+    @Test
+    void anUnreadableSessionIsLoggedAndUnknown() {
+        Said log = closing(new Said());
+        Session running = load(id);
+        save(load(id).put("cart", new JsonObject()));
+        byte[] renamed = new String(Wait.of(entries.get(key(id))), ISO_8859_1).replace("JsonObject", "JsonObjekt")
+                .getBytes(ISO_8859_1);
+        Wait.of(entries.put(key(id), renamed));
+        assertNull(load(id));
+        assertEquals(1, log.count(MAP, "treated as unknown", "JsonObjekt"), log::toString);
+        assertConflict(store.put(running.put("n", 1)), "deleted");
+        assertArrayEquals(renamed, Wait.of(entries.get(key(id))));
+        for (byte[] other : asList(new byte[0], Arrays.copyOf(renamed, renamed.length / 2))) {
+            Wait.of(entries.put(key(id), other));
+            assertNull(load(id));
+        }
+        Session unlinkable = store.createSession(TIMEOUT_MS).put("cart", new Unlinkable());
+        save(unlinkable);
+        assertNull(load(unlinkable.id()));
+        assertEquals(0, log.count(id));
+    }
+
     @Test
     void invalidUseIsExplained() {
         assertFalse(BopSessionStore.isConflict(
                 failure(store.put(load(id).put("date", new Date())), 0, "java.util.Date", "ClusterSerializable")));
         failure(store.put(stock.createSession(TIMEOUT_MS)), 0, "another store");
         failure(store.put(store.createSession(0)), 0, "positive session timeout");
-        node.put(MAP, id, "text");
-        failure(store.get(id), 0, MAP, "not a session");
         for (String option : asList("mapname", "mapName", "retryTimeout")) {
             assertRejected(node.vertx, new JsonObject().put(option, -1), option + "=-1");
         }

@@ -9,16 +9,25 @@ import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.logging.Logger;
 
 /**
  * The requests to the map of sessions. They complete on the caller's context. An {@code AsyncMap} would hide the stored
  * bytes, which a conditional write needs. Thread-safe.
  */
 public final class SessionMap {
+    /** After an incompatible deployment every session is unreadable, which must not flood the log. */
+    private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+
     final String name;
     private final ClusterNode node;
+    private final AtomicLong warnedNs = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NS);
 
     public SessionMap(Vertx vertx, String name) {
         this.name = name;
@@ -41,6 +50,11 @@ public final class SessionMap {
         return send(VxcMap::size).map(size -> (int) Math.min(size, Integer.MAX_VALUE));
     }
 
+    /** Returns the entry as a running request sees it, or null. */
+    Future<SessionEntry> read(String id) {
+        return get(id).map(this::live);
+    }
+
     /** The id comes from a cookie, so one that is too long for a key is merely unknown. */
     Future<byte[]> get(String id) {
         byte[] key = key(id);
@@ -59,6 +73,30 @@ public final class SessionMap {
         return send(map -> expected == null
                 ? map.putIfAbsent(key(entry.id), entry.bytes, entry.ttlMs()).thenApply(found -> found == null)
                 : map.replaceIf(key(entry.id), expected.bytes, entry.bytes, entry.ttlMs()));
+    }
+
+    SessionEntry live(byte[] bytes) {
+        SessionEntry entry = bytes == null ? null : decode(bytes, new HashMap<>());
+        return entry == null || entry.isGone() ? null : entry;
+    }
+
+    /** Returns null for an unreadable entry. It is not deleted, because another JVM may have its classes. */
+    SessionEntry decode(byte[] bytes, Map<String, Object> values) {
+        try {
+            return new SessionEntry(bytes, values);
+        } catch (RuntimeException | LinkageError e) {
+            warn("cannot decode a web session in the map \"" + name + "\", so it is treated as unknown: " + e
+                    + "; check that the map contains only sessions and that the classes of their values are present");
+            return null;
+        }
+    }
+
+    private void warn(String message) {
+        long lastNs = warnedNs.get();
+        long nowNs = System.nanoTime();
+        if (nowNs - lastNs >= WARNING_INTERVAL_NS && warnedNs.compareAndSet(lastNs, nowNs)) {
+            Logger.getLogger("io.bop.vxc.vertx.BopClusterManager").warning(message);
+        }
     }
 
     private <T> Future<T> send(Function<VxcMap, CompletionStage<T>> request) {

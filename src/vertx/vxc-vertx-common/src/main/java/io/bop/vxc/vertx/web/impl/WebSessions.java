@@ -9,13 +9,11 @@ import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxException;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.sstore.ClusteredSessionStore;
 import io.vertx.ext.web.sstore.SessionStore;
 import java.lang.ref.WeakReference;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.function.IntFunction;
@@ -79,8 +77,8 @@ public final class WebSessions {
                         : delay(retryDelaysMs[misses]).compose(timer -> get(id, misses + 1, mayHold));
             }
             WebSession session = new WebSession(ids);
-            SessionEntry entry = decode(bytes, session.data());
-            if (entry.isExpired()) {
+            SessionEntry entry = map.decode(bytes, session.data());
+            if (entry == null || entry.isExpired()) {
                 return succeededFuture();
             } else if (!mayHold || !entry.needsHold()) {
                 return succeededFuture(session.loaded(entry));
@@ -96,25 +94,6 @@ public final class WebSessions {
         Promise<Long> elapsed = Promise.promise();
         vertx.setTimer(Math.max(1, ms), elapsed::complete);
         return elapsed.future();
-    }
-
-    private Future<SessionEntry> read(String id) {
-        return map.get(id).map(this::live);
-    }
-
-    private SessionEntry live(byte[] bytes) {
-        SessionEntry entry = bytes == null ? null : decode(bytes, new HashMap<>());
-        return entry == null || entry.isGone() ? null : entry;
-    }
-
-    private SessionEntry decode(byte[] bytes, Map<String, Object> values) {
-        try {
-            return new SessionEntry(bytes, values);
-        } catch (RuntimeException e) {
-            throw new VertxException("cannot decode a web session in the map \"" + map.name + "\": " + e
-                    + "; check that the map contains only sessions and that the classes of their values are present",
-                    e);
-        }
     }
 
     // ---- writes ----
@@ -167,8 +146,8 @@ public final class WebSessions {
         }
         Removal removal = removals.get(base.id);
         return removal != null && removal.get() == session.oldId() // the same instance
-                ? move(session, live(removal.bytes), entry)
-                : read(base.id).compose(old -> move(session, old, entry));
+                ? move(session, map.live(removal.bytes), entry)
+                : map.read(base.id).compose(old -> move(session, old, entry));
     }
 
     /** Restarts the timeout of whichever values the session has now. It never conflicts. */
@@ -181,13 +160,14 @@ public final class WebSessions {
             if (done && current == session.base) {
                 session.stored(entry);
             }
-            return done ? succeededFuture() : read(entry.id).compose(found -> refresh(session, found, attempts - 1));
+            return done ? succeededFuture()
+                    : map.read(entry.id).compose(found -> refresh(session, found, attempts - 1));
         });
     }
 
     private Future<Void> update(WebSession session, SessionEntry current, byte[] data, int attempts) {
         return write(session, current, current.changed(data)).compose(done -> done ? succeededFuture()
-                : read(current.id).compose(found -> {
+                : map.read(current.id).compose(found -> {
                     if (found != null && attempts > 1 && SessionData.same(current.data, found.data)) {
                         return update(session, found, data, attempts - 1);
                     }
