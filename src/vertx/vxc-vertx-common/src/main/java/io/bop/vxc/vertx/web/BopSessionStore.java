@@ -56,8 +56,8 @@ public final class BopSessionStore implements ClusteredSessionStore {
     }
 
     /**
-     * Returns whether {@link #put} or {@code SessionHandler.flush} failed because the session had been changed or
-     * deleted, or had expired, since it was read. The request's changes were not stored.
+     * Returns whether {@link #put} or {@code SessionHandler.flush} failed because a value that the request read or
+     * changed had been changed meanwhile, or the session was gone. The request's changes were not stored.
      */
     public static boolean isConflict(Throwable failure) {
         return Stages.is(failure, VxcError.ECONFLICT);

@@ -1,6 +1,6 @@
 /**
  * Keeps the sessions of Vert.x Web in the cluster. {@link io.bop.vxc.vertx.web.BopSessionStore} replaces
- * {@code ClusteredSessionStore} and shares its data, but writes less and detects all concurrent changes. The
+ * {@code ClusteredSessionStore} and shares its data, but writes less and merges concurrent changes. The
  * application supplies {@code io.vertx:vertx-web}.
  *
  * <pre>{@code

@@ -88,7 +88,7 @@ public abstract class WebSessionStorage extends WebSessionScenario {
         age(id, 10);
         save(reader);
         assertWrites(0, session -> assertEquals(1, session.<Integer>get("n")));
-        assertConflict(store.put(reader.put("other", 1)), "changed");
+        assertConflict(store.put(reader.put("other", reader.get("n"))), "changed");
     }
 
     @Test

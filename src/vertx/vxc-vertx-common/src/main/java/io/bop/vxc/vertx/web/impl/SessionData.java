@@ -6,9 +6,7 @@ import io.vertx.ext.web.sstore.AbstractSession;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** Encodes and compares the values of sessions. It extends AbstractSession only for Vert.x Web's protected codec. */
@@ -58,24 +56,6 @@ final class SessionData extends AbstractSession {
         }
         byte[] recoded = encode(decode(left));
         return Arrays.equals(recoded, right) || Arrays.equals(recoded, encode(decode(right)));
-    }
-
-    /** Combines two successors of the base. Returns {@code null} if both have changed the same key. */
-    static byte[] merge(byte[] base, byte[] ours, byte[] theirs) {
-        Map<String, Object> before = decode(base);
-        Map<String, Object> own = decode(ours);
-        Map<String, Object> merged = decode(theirs);
-        Set<String> keys = new HashSet<>(before.keySet());
-        keys.addAll(own.keySet());
-        for (String key : keys) {
-            if (differ(before.get(key), own.get(key))) {
-                if (differ(before.get(key), merged.get(key))) {
-                    return null;
-                }
-                merged.compute(key, (same, old) -> own.get(key));
-            }
-        }
-        return encode(merged);
     }
 
     static boolean differ(Object left, Object right) {

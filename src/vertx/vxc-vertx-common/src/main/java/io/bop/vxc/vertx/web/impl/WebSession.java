@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.sstore.AbstractSession;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
@@ -11,11 +12,11 @@ import java.util.function.IntFunction;
  * because the random generator of AbstractSession has different types in Vert.x 4 and 5.
  */
 final class WebSession extends AbstractSession {
-    /** The key under which SessionHandler stores the holder of the authenticated user. */
-    static final String USER_KEY = "__vertx.userHolder";
-
-    /** What this copy last read or wrote; null if it has never been stored. */
+    /** The entry that this copy last read or wrote; null if it has never been stored. */
     volatile SessionEntry base;
+    /** The values of this copy when it was loaded or last stored. The base may have other requests' changes too. */
+    volatile byte[] baseline;
+    final TrackedValues.Usage usage = new TrackedValues.Usage();
     /** The failure of a write that may have replaced the base, or null. */
     volatile Throwable doubt;
     /** The id at the last destroy(). Values that are added afterwards form a session that inherits nothing. */
@@ -43,34 +44,57 @@ final class WebSession extends AbstractSession {
         setId(entry.id);
         setTimeout(entry.timeoutMs);
         setLastAccessed(entry.accessedMs);
-        loadedUser = get(USER_KEY);
-        stored(entry);
+        loadedUser = values().get(SessionUser.KEY);
+        stored(entry, entry.data);
         return this;
     }
 
-    void stored(SessionEntry entry) {
+    void stored(SessionEntry entry, byte[] ownValues) {
         base = entry;
+        baseline = ownValues;
         doubt = null;
         setVersion(entry.version);
     }
 
-    /** Returns whether this request has authenticated a user, as opposed to finding one in the session. */
-    boolean isLogin() {
-        Object user = get(USER_KEY);
-        return user != null && loadedUser == null;
+    /** Returns the values without recording their use. */
+    Map<String, Object> values() {
+        return super.data();
     }
 
     byte[] encode() {
-        byte[] data = SessionData.encode(data());
-        Object user = get(USER_KEY);
-        if (user != null && (user != loadedUser || !Arrays.equals(data, base.data))) {
+        byte[] data = SessionData.encode(values());
+        Object user = values().get(SessionUser.KEY);
+        if (user != null && (user != loadedUser || !Arrays.equals(data, baseline))) {
             // Once encoded, the holder reverts to the user that it was loaded with. A second put would store that one.
-            Object encoded = SessionData.decode(data).get(USER_KEY);
+            Object encoded = SessionData.decode(data).get(SessionUser.KEY);
             if (SessionData.differ(user, encoded)) {
-                put(USER_KEY, encoded);
+                values().put(SessionUser.KEY, encoded);
             }
         }
         return data;
+    }
+
+    @Override
+    public Map<String, Object> data() {
+        return new TrackedValues(values(), usage);
+    }
+
+    /** Unlike the inherited method, it records a key that an empty session lacks. */
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T> T get(String key) {
+        return isDestroyed() || key == null ? null : (T) data().get(key);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T> T remove(String key) {
+        return isDestroyed() || key == null ? null : (T) data().remove(key);
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return isDestroyed() || data().isEmpty();
     }
 
     @Override

@@ -20,8 +20,8 @@ import java.util.function.IntFunction;
 
 /**
  * Reads and writes sessions with optimistic concurrency control. Every write to an existing id is conditional on the
- * bytes of the entry, so it can neither overwrite a change nor recreate a deleted session. If the condition fails but
- * the values are still the same, the entry was only refreshed, and the write is retried. Thread-safe.
+ * bytes of the entry, so it can neither overwrite a change nor recreate a deleted session. If the condition fails,
+ * {@link SessionChange} merges the request's changes into the current entry, and the write is retried. Thread-safe.
  *
  * <p>Messages omit session ids, which are credentials.
  */
@@ -77,7 +77,7 @@ public final class WebSessions {
                         : delay(retryDelaysMs[misses]).compose(timer -> get(id, misses + 1, mayHold));
             }
             WebSession session = new WebSession(ids);
-            SessionEntry entry = map.decode(bytes, session.data());
+            SessionEntry entry = map.decode(bytes, session.values());
             if (entry == null || entry.isExpired()) {
                 return succeededFuture();
             } else if (!mayHold || !entry.needsHold()) {
@@ -124,9 +124,10 @@ public final class WebSessions {
             }
             try {
                 byte[] data = session.encode();
-                session.lastPut = session.lastPut.isComplete() ? store(session, id, data)
+                TrackedValues.Usage usage = session.usage.copy();
+                session.lastPut = session.lastPut.isComplete() ? store(session, id, data, usage)
                         : Contexts.future(vertx, session.lastPut.toCompletionStage())
-                                .transform(earlier -> store(session, id, data));
+                                .transform(earlier -> store(session, id, data, usage));
                 return session.lastPut;
             } catch (RuntimeException e) {
                 return failedFuture(e);
@@ -134,80 +135,83 @@ public final class WebSessions {
         }
     }
 
-    private Future<Void> store(WebSession session, String id, byte[] data) {
+    private Future<Void> store(WebSession session, String id, byte[] data, TrackedValues.Usage usage) {
         SessionEntry base = session.base;
+        SessionChange change = new SessionChange(session.baseline, data, usage, session.doubt != null);
         if (base != null && base.id.equals(id)) {
-            return session.doubt == null && SessionData.same(base.data, data) ? refresh(session, base, ATTEMPTS_MAX)
-                    : update(session, base, data, ATTEMPTS_MAX);
-        }
-        SessionEntry entry = new SessionEntry(id, session.timeout(), session.version() + 1, data);
-        if (base == null || base.id.equals(session.destroyedId)) {
-            return insert(session, entry);
+            return change.isEmpty() ? refresh(session, base, ATTEMPTS_MAX)
+                    : update(session, base, change, ATTEMPTS_MAX);
+        } else if (base == null || base.id.equals(session.destroyedId)) {
+            return insert(session, id, data, data);
         }
         Removal removal = removals.get(base.id);
         return removal != null && removal.get() == session.oldId() // the same instance
-                ? move(session, map.live(removal.bytes), entry)
-                : map.read(base.id).compose(old -> move(session, old, entry));
+                ? move(session, id, map.live(removal.bytes), change)
+                : map.read(base.id).compose(old -> move(session, id, old, change));
     }
 
     /** Restarts the timeout of whichever values the session has now. It never conflicts. */
     private Future<Void> refresh(WebSession session, SessionEntry current, int attempts) {
-        if (current == null || !current.needsRefresh() || attempts == 0) {
+        if (current == null || attempts == 0) {
+            return succeededFuture();
+        } else if (!current.needsRefresh()) {
+            session.base = current;
             return succeededFuture();
         }
         SessionEntry entry = current.refreshed();
         return map.replace(current, entry).compose(done -> {
-            if (done && current == session.base) {
-                session.stored(entry);
+            if (done) {
+                session.base = entry;
+                return succeededFuture();
             }
-            return done ? succeededFuture()
-                    : map.read(entry.id).compose(found -> refresh(session, found, attempts - 1));
+            return map.read(entry.id).compose(found -> refresh(session, found, attempts - 1));
         });
     }
 
-    private Future<Void> update(WebSession session, SessionEntry current, byte[] data, int attempts) {
-        return write(session, current, current.changed(data)).compose(done -> done ? succeededFuture()
-                : map.read(current.id).compose(found -> {
-                    if (found != null && attempts > 1 && SessionData.same(current.data, found.data)) {
-                        return update(session, found, data, attempts - 1);
-                    }
-                    return conflict(session, found == null ? GONE : CHANGED);
-                }));
+    private Future<Void> update(WebSession session, SessionEntry current, SessionChange change, int attempts) {
+        if (current == null) {
+            return change.onlyReads() || change.removesUser() ? succeededFuture() : conflict(session, GONE);
+        } else if (attempts == 0) {
+            return change.onlyReads() ? succeededFuture() : conflict(session, CHANGED);
+        }
+        byte[] merged = change.applyTo(current.data, false);
+        if (merged == null) {
+            return conflict(session, CHANGED);
+        } else if (current != session.base && change.onlyReads() && SessionData.same(current.data, merged)) {
+            session.stored(current, change.after); // another request has cached the same authorizations
+            return refresh(session, current, attempts);
+        }
+        return write(session, current, current.changed(merged), change.after).compose(done -> done ? succeededFuture()
+                : map.read(current.id).compose(found -> update(session, found, change, attempts - 1)));
     }
 
-    private Future<Void> insert(WebSession session, SessionEntry entry) {
+    private Future<Void> insert(WebSession session, String id, byte[] data, byte[] ownValues) {
         if (session.isDestroyed()) { // while this put was waiting, so the delete may have overtaken it
             return conflict(session, GONE);
         }
-        return write(session, null, entry).compose(done -> done ? succeededFuture() : conflict(session, CHANGED));
+        return write(session, null, new SessionEntry(id, session.timeout(), session.version() + 1, data), ownValues)
+                .compose(done -> done ? succeededFuture() : conflict(session, CHANGED));
     }
 
     /**
-     * Stores a session under its new id. The old entry is already deleted, so rejecting the write because of a
-     * concurrent change would log the user out. The changes are merged instead; if they overlap, the earlier wins.
+     * Stores a session under its new id. The old entry is already deleted, so after a conflict the new id still gets
+     * the values of the other request.
      *
      * @param old the last entry under the old id, or null if it expired or another request deleted it
      */
-    private Future<Void> move(WebSession session, SessionEntry old, SessionEntry entry) {
+    private Future<Void> move(WebSession session, String id, SessionEntry old, SessionChange change) {
         if (old == null) { // if a login form is submitted twice, the browser keeps the cookie of the second response
-            return session.isLogin() ? insert(session, entry) : conflict(session, GONE);
+            return change.addsUser() ? insert(session, id, change.after, change.after) : conflict(session, GONE);
         }
-        byte[] before = session.base.data;
-        if (SessionData.same(before, old.data)) {
-            return insert(session, entry);
-        }
-        byte[] merged = SessionData.merge(before, entry.data, old.data);
-        return insert(session, entry.changed(merged == null ? old.data : merged)).compose(inserted -> {
-            // This copy lacks the concurrent change. With a base that also lacks it, further changes conflict.
-            session.stored(merged == null ? entry.changed(before) : entry);
-            return merged == null ? conflict(session, CHANGED) : succeededFuture();
-        });
+        byte[] merged = change.applyTo(old.data, true);
+        return merged != null ? insert(session, id, merged, change.after)
+                : insert(session, id, old.data, change.before).compose(inserted -> conflict(session, CHANGED));
     }
 
-    private Future<Boolean> write(WebSession session, SessionEntry expected, SessionEntry entry) {
+    private Future<Boolean> write(WebSession session, SessionEntry expected, SessionEntry entry, byte[] ownValues) {
         return map.replace(expected, entry).andThen(outcome -> {
             if (outcome.succeeded() && outcome.result()) {
-                session.stored(entry);
+                session.stored(entry, ownValues);
             } else if (outcome.cause() instanceof VxcException && ((VxcException) outcome.cause()).isUnknown()) {
                 session.doubt = outcome.cause();
             }

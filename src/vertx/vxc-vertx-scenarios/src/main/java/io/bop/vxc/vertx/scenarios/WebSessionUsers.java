@@ -1,0 +1,118 @@
+package io.bop.vxc.vertx.scenarios;
+
+import static java.util.Arrays.asList;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.testing.Wait;
+import io.bop.vxc.vertx.web.BopSessionStore;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.auth.User;
+import io.vertx.ext.auth.authorization.RoleBasedAuthorization;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Concurrent requests of a user who is logged in through Vert.x Web's handlers. */
+public abstract class WebSessionUsers extends WebSessionScenario {
+    private static final Consumer<RoutingContext> CART = request -> request.session().put("cart", 1);
+    private static final Consumer<RoutingContext> RENAME = request -> request.user().principal().put("username", "b");
+
+    private WebApplication web;
+    private volatile CompletableFuture<RoutingContext> arrival;
+    private String id;
+
+    @BeforeEach
+    void serve() {
+        start(new JsonObject());
+        web = new WebApplication(node.vertx);
+        web.router.route("/login").handler(SimpleAuthenticationHandler.create()
+                .authenticate(request -> Future.succeededFuture(User.fromName("a"))));
+        web.route("/login", request -> { });
+        web.router.route("/wait").handler(request -> arrival.complete(request));
+        logIn();
+    }
+
+    private void logIn() {
+        web.cookie = null;
+        assertEquals(200, web.get("/login"));
+        id = web.cookie;
+    }
+
+    /** Starts a request, which has read its session and never responds. */
+    private RoutingContext begin(String sessionId) {
+        arrival = new CompletableFuture<>();
+        web.send("/wait", sessionId);
+        return Wait.of(arrival);
+    }
+
+    private Future<Void> flush(RoutingContext request, Consumer<RoutingContext> action) {
+        action.accept(request);
+        return web.handler.flush(request);
+    }
+
+    /** Returns the result of the later action, whose request has read the session before the earlier one was stored. */
+    private Future<Void> race(Consumer<RoutingContext> earlier, Consumer<RoutingContext> later) {
+        RoutingContext request = begin(id);
+        of(flush(begin(id), earlier));
+        return flush(request, later);
+    }
+
+    private static Consumer<RoutingContext> cache(String role) {
+        return request -> WebApplication.grant(request.user(), "provider of " + role, role);
+    }
+
+    private boolean hasRole(String role) {
+        return RoleBasedAuthorization.create(role).match(begin(id).user());
+    }
+
+    @Test
+    void cachedAuthorizationsCauseNoConflict() {
+        of(race(cache("a"), CART));
+        of(race(request -> request.session().put("cart", 2), cache("b")));
+        of(race(cache("c"), cache("d").andThen(request -> request.session().put("note", 3))));
+        assertCost(3, 2, () -> of(race(cache("e"), cache("e"))));
+        assertTrue(asList("a", "b", "c", "d", "e").stream().allMatch(this::hasRole));
+        assertEquals(asList(2, 3), asList(value(id, "cart"), value(id, "note")));
+        of(race(cache("f"), RENAME));
+        of(race(request -> request.user().principal().put("username", "c"), cache("g")));
+        assertEquals("c", begin(id).user().principal().getString("username"));
+        of(race(request -> request.session().destroy(), cache("h")));
+        assertNull(load(id));
+    }
+
+    @Test
+    void revokedAuthorizationsAreARealChange() {
+        Consumer<RoutingContext> revoke = request -> request.user().authorizations().clear();
+        of(flush(begin(id), cache("admin")));
+        of(race(revoke, cache("other")));
+        assertFalse(hasRole("admin"));
+        of(flush(begin(id), cache("admin")));
+        of(race(cache("other"), revoke));
+        assertFalse(hasRole("admin"));
+        of(flush(begin(id), cache("admin")));
+        assertConflict(race(revoke, CART), "changed");
+        assertConflict(race(RENAME, CART), "changed");
+    }
+
+    @Test
+    void aLogoutWinsInEitherOrder() {
+        Consumer<RoutingContext> cleared = request -> web.handler.setUser(request, null);
+        for (Consumer<RoutingContext> logout : asList(WebApplication::clearUser, cleared)) {
+            for (Consumer<RoutingContext> other : asList(CART, RENAME, cache("a"), logout)) {
+                logIn();
+                of(race(other, CART.andThen(logout)));
+                assertNull(begin(id).user());
+                logIn();
+                assertTrue(of(race(logout, other).map(true).otherwise(BopSessionStore::isConflict)));
+                assertNull(begin(id).user());
+            }
+        }
+    }
+}
