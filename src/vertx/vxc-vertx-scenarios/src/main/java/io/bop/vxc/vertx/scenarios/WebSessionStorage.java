@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.web.BopSessionStore;
+import io.bop.vxc.wire.Kind;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -185,6 +186,30 @@ public abstract class WebSessionStorage extends WebSessionScenario {
                 assertEquals(1, value(old, "n"));
             }
         }
+    }
+
+    @Test
+    void anAccessWithoutAPutKeepsTheSessionAlive() {
+        age(id, 10);
+        Session socket = load(id).put("unsaved", 1);
+        save(load(id).put("n", 1));
+        age(id, 40);
+        socket.setAccessed();
+        Wait.until("the session is refreshed", () -> load(id).lastAccessed() >= socket.lastAccessed());
+        assertEquals(new JsonObject().put("n", 1).getMap(), load(id).data());
+        assertCost(0, 0, socket::setAccessed);
+    }
+
+    @Test
+    void anAccessDoesNotResurrectASession() {
+        age(id, 10);
+        Session socket = load(id);
+        of(store.delete(id));
+        socket.setAccessed();
+        Wait.until("the refresh is tried", () -> relay.count(Kind.MAP_REPLACE_IF) > 0);
+        save(socket);
+        assertNull(load(id));
+        assertCost(0, 0, socket::setAccessed);
     }
 
     /** The entries outlive their timeout, as after a restore or a reboot. */

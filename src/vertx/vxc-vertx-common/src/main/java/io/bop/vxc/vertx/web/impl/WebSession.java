@@ -1,11 +1,13 @@
 package io.bop.vxc.vertx.web.impl;
 
+import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Future;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.sstore.AbstractSession;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.function.IntFunction;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * One request's copy of a session, with the entry that it is based on. It implements the regeneration of ids itself,
@@ -21,20 +23,23 @@ final class WebSession extends AbstractSession {
     volatile Throwable doubt;
     /** The id at the last destroy(). Values that are added afterwards form a session that inherits nothing. */
     volatile String destroyedId;
-    /** Guarded by this. */
-    Future<Void> lastPut = Future.succeededFuture();
+    /** Whether the base is known to be gone. */
+    volatile boolean lost;
+    /** Whether an access waits for a refresh, which a put makes unnecessary. */
+    final AtomicBoolean refreshDue = new AtomicBoolean();
 
-    private final IntFunction<String> ids;
+    private final WebSessions store;
+    /** Guarded by this. */
+    private Future<Void> lastOperation = Future.succeededFuture();
     private volatile String oldId;
     private Object loadedUser;
 
-    /** @param ids generates an id from this many random bytes */
-    WebSession(IntFunction<String> ids) {
-        this.ids = ids;
+    WebSession(WebSessions store) {
+        this.store = store;
     }
 
     Session created(long timeoutMs, int idLength) {
-        setId(ids.apply(idLength));
+        setId(store.ids.apply(idLength));
         setTimeout(timeoutMs);
         setAccessed();
         return this;
@@ -53,7 +58,15 @@ final class WebSession extends AbstractSession {
         base = entry;
         baseline = ownValues;
         doubt = null;
+        lost = false;
         setVersion(entry.version);
+    }
+
+    /** Runs the operation after the earlier ones of this copy have completed. */
+    synchronized Future<Void> enqueue(Supplier<Future<Void>> operation) {
+        lastOperation = lastOperation.isComplete() ? operation.get()
+                : Contexts.future(store.vertx, lastOperation.toCompletionStage()).transform(earlier -> operation.get());
+        return lastOperation;
     }
 
     /** Returns the values without recording their use. */
@@ -97,6 +110,16 @@ final class WebSession extends AbstractSession {
         return isDestroyed() || data().isEmpty();
     }
 
+    /** The SockJS bridge calls this for each ping, and never stores the session. */
+    @Override
+    public void setAccessed() {
+        super.setAccessed();
+        SessionEntry entry = base;
+        if (entry != null && !lost && entry.needsRefresh() && refreshDue.compareAndSet(false, true)) {
+            store.refreshUnlessPut(this);
+        }
+    }
+
     @Override
     public void destroy() {
         destroyedId = oldId == null ? id() : oldId;
@@ -108,7 +131,7 @@ final class WebSession extends AbstractSession {
         if (oldId == null) {
             oldId = id();
         }
-        setId(ids.apply(id().length() / 2)); // two hexadecimal digits per byte
+        setId(store.ids.apply(id().length() / 2)); // two hexadecimal digits per byte
         return this;
     }
 

@@ -32,8 +32,8 @@ public final class WebSessions {
     private static final String GONE = "it has been deleted, has expired or has a new id";
 
     public final SessionMap map;
-    private final Vertx vertx;
-    private final IntFunction<String> ids;
+    final Vertx vertx;
+    final IntFunction<String> ids;
     private final long[] retryDelaysMs;
     private final Map<String, Removal> removals = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -61,7 +61,7 @@ public final class WebSessions {
     }
 
     public Session create(long timeoutMs, int idLength) {
-        return new WebSession(ids).created(timeoutMs, idLength);
+        return new WebSession(this).created(timeoutMs, idLength);
     }
 
     // ---- reads ----
@@ -76,7 +76,7 @@ public final class WebSessions {
                 return misses == retryDelaysMs.length ? succeededFuture()
                         : delay(retryDelaysMs[misses]).compose(timer -> get(id, misses + 1, mayHold));
             }
-            WebSession session = new WebSession(ids);
+            WebSession session = new WebSession(this);
             SessionEntry entry = map.decode(bytes, session.values());
             if (entry == null || entry.isExpired()) {
                 return succeededFuture();
@@ -125,10 +125,8 @@ public final class WebSessions {
             try {
                 byte[] data = session.encode();
                 TrackedValues.Usage usage = session.usage.copy();
-                session.lastPut = session.lastPut.isComplete() ? store(session, id, data, usage)
-                        : Contexts.future(vertx, session.lastPut.toCompletionStage())
-                                .transform(earlier -> store(session, id, data, usage));
-                return session.lastPut;
+                session.refreshDue.set(false);
+                return session.enqueue(() -> store(session, id, data, usage));
             } catch (RuntimeException e) {
                 return failedFuture(e);
             }
@@ -150,9 +148,20 @@ public final class WebSessions {
                 : map.read(base.id).compose(old -> move(session, id, old, change));
     }
 
+    /** SessionHandler calls put right after setAccessed, which must not cost a second write. */
+    void refreshUnlessPut(WebSession session) {
+        Contexts.run(vertx.getOrCreateContext(), () -> {
+            if (session.refreshDue.get()) { // after a failure, the next access tries again
+                session.enqueue(() -> refresh(session, session.base, ATTEMPTS_MAX))
+                        .onComplete(outcome -> session.refreshDue.set(false));
+            }
+        });
+    }
+
     /** Restarts the timeout of whichever values the session has now. It never conflicts. */
     private Future<Void> refresh(WebSession session, SessionEntry current, int attempts) {
         if (current == null || attempts == 0) {
+            session.lost = current == null;
             return succeededFuture();
         } else if (!current.needsRefresh()) {
             session.base = current;
