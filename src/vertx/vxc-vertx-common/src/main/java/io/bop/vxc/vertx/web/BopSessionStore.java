@@ -67,7 +67,8 @@ public final class BopSessionStore implements ClusteredSessionStore {
      * Configures the store.
      *
      * @param options {@code mapName}, by default {@code vertx-web.sessions}, and {@code retryTimeout}, the milliseconds
-     *     for which a request waits for an unknown session that another JVM may still be storing, by default 250
+     *     for which a request waits for an unknown session that another JVM may still be storing, by default 250;
+     *     unless it is 0, a request waits at least 5 s for an id that was generated in the last minute
      * @throws IllegalArgumentException if an option is unknown or invalid, or Vert.x does not use
      *     {@code BopClusterManager}
      */
@@ -107,7 +108,7 @@ public final class BopSessionStore implements ClusteredSessionStore {
         return sessions().create(timeout, length);
     }
 
-    /** Reads a session. An unknown id takes half the retry timeout, because {@code SessionHandler} asks twice. */
+    /** Reads a session. An unknown id takes half the waiting time, because {@code SessionHandler} asks twice. */
     @Override
     public Future<Session> get(String id) {
         return sessions().get(id);

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.scenarios;
 
+import static java.util.Arrays.asList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -48,12 +49,16 @@ public abstract class WebSessionRequests extends WebSessionScenario {
         assertCost(1, 1, () -> get("/visit"));
         assertUser(null);
         String anonymous = web.cookie;
-        assertCost(1, 2, () -> get("/login"));
+        assertCost(1, 3, () -> get("/login"));
         assertUser("first");
         assertEquals(2, value(web.cookie, "visits"));
         web.cookie = anonymous;
-        assertCost(6, 1, () -> get("/visit"));
+        assertCost(8, 1, () -> get("/visit"));
         assertEquals(1, value(web.cookie, "visits"));
+        for (String expired : asList(stock.createSession(TIMEOUT_MS).id(), store.createSession(1).id())) {
+            web.cookie = expired;
+            assertCost(6, 1, () -> get("/visit"));
+        }
     }
 
     @Test
@@ -62,7 +67,7 @@ public abstract class WebSessionRequests extends WebSessionScenario {
         Session late = other.createSession(TIMEOUT_MS).put("visits", 7);
         AtomicInteger reads = new AtomicInteger();
         relay.refusal = request -> {
-            if (request.kind == Kind.MAP_GET && reads.incrementAndGet() == 6) {
+            if (request.kind == Kind.MAP_GET && reads.incrementAndGet() == 20) {
                 of(other.put(late));
             }
             return null;
@@ -70,6 +75,14 @@ public abstract class WebSessionRequests extends WebSessionScenario {
         web.cookie = late.id();
         get("/visit");
         assertEquals(8, value(late.id(), "visits"));
+    }
+
+    @Test
+    void theWaitForAForgedIdIsBounded() {
+        SessionStore waiting = BopSessionStore.create(node.vertx);
+        String random = "0123456789abcdefghijklm-";
+        assertCost(12, 0, () -> assertNull(of(waiting.get(random + "ffffffff"))));
+        assertCost(3, 0, () -> assertNull(of(waiting.get(random + "nonsense"))));
     }
 
     @Test

@@ -99,4 +99,9 @@ abstract class WebSessionScenario extends Scenario {
     static void assertConflict(Future<?> put, String reason) {
         assertTrue(BopSessionStore.isConflict(failure(put, 0, MAP, reason)));
     }
+
+    static void assertStoredOrConflict(Future<?> put) {
+        of(put.recover(failure -> BopSessionStore.isConflict(failure) ? Future.succeededFuture()
+                : Future.failedFuture(failure)));
+    }
 }

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Wait;
-import io.bop.vxc.vertx.web.BopSessionStore;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.auth.authorization.RoleBasedAuthorization;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,9 +110,44 @@ public abstract class WebSessionUsers extends WebSessionScenario {
                 of(race(other, CART.andThen(logout)));
                 assertNull(begin(id).user());
                 logIn();
-                assertTrue(of(race(logout, other).map(true).otherwise(BopSessionStore::isConflict)));
+                assertStoredOrConflict(race(logout, other));
                 assertNull(begin(id).user());
             }
         }
+    }
+
+    @Test
+    void aLogoutWinsOverARegeneration() {
+        Consumer<RoutingContext> rotate = request -> request.session().regenerateId();
+        Consumer<RoutingContext> cleared = request -> web.handler.setUser(request, null);
+        for (Consumer<RoutingContext> logout : asList(WebApplication::clearUser, cleared, rotate.andThen(cleared))) {
+            // Of two regenerations, this many precede the logout. It has the old id, or that of the first of them.
+            for (int earlier = 0; earlier <= 2; earlier++) {
+                for (boolean withNewId : earlier == 0 ? asList(false) : asList(false, true)) {
+                    logIn();
+                    List<RoutingContext> rotations = asList(begin(id), begin(id));
+                    RoutingContext leaving = begin(id);
+                    rotations.subList(0, earlier).forEach(request -> of(flush(request, rotate)));
+                    of(flush(withNewId ? begin(rotations.get(0).session().id()) : leaving, logout));
+                    rotations.subList(earlier, 2).forEach(request -> assertStoredOrConflict(flush(request, rotate)));
+                    rotations.forEach(request -> assertFalse(hasUser(request.session().id())));
+                }
+            }
+        }
+    }
+
+    @Test
+    void aLoginKeepsItsUserIfBothRequestsChangedAKey() {
+        id = create(store);
+        RoutingContext login = begin(id);
+        save(load(id).put("n", 1).put("cart", 1));
+        login.session().regenerateId().remove("n");
+        of(web.handler.setUser(login, User.fromName("a")));
+        assertTrue(hasUser(login.session().id()));
+        assertEquals(1, value(login.session().id(), "cart"));
+    }
+
+    private boolean hasUser(String sessionId) {
+        return load(sessionId) != null && begin(sessionId).user() != null;
     }
 }

@@ -26,7 +26,7 @@ final class SessionChange {
     final byte[] after;
     private final TrackedValues.Usage usage;
     private final boolean doubtful;
-    /** Decoded on demand, which an uncontended write never does. */
+    /** Computed on demand, which an uncontended write never needs. */
     private Difference own;
 
     /** @param doubtful whether an earlier write of the request may have been applied, so that it has not only read */
@@ -65,6 +65,10 @@ final class SessionChange {
         return values;
     }
 
+    static boolean hasUser(byte[] data) {
+        return values(data).containsKey(SessionUser.KEY);
+    }
+
     private Difference own() {
         if (own == null) {
             own = new Difference(values(before), values(after));
@@ -83,11 +87,11 @@ final class SessionChange {
     }
 
     boolean addsUser() {
-        return !own().from.containsKey(SessionUser.KEY) && own().to.containsKey(SessionUser.KEY);
+        return !hasUser(before) && hasUser(after);
     }
 
     boolean removesUser() {
-        return own().from.containsKey(SessionUser.KEY) && !own().to.containsKey(SessionUser.KEY);
+        return hasUser(before) && !hasUser(after);
     }
 
     /** Returns the values to store instead of the current ones, or null for a conflict. */

@@ -18,19 +18,23 @@ import java.util.function.Function;
 import java.util.logging.Logger;
 
 /**
- * The requests to the map of sessions. They complete on the caller's context. An {@code AsyncMap} would hide the stored
- * bytes, which a conditional write needs. Thread-safe.
+ * The requests to the map of sessions and to that of their {@linkplain Lineage former ids}. They complete on the
+ * caller's context. An {@code AsyncMap} would hide the stored bytes, which a conditional write needs. Thread-safe.
  */
 public final class SessionMap {
+    /** Attempts of a conditional write. Each failed one means that another request has written the entry. */
+    static final int ATTEMPTS_MAX = 100;
     /** After an incompatible deployment every session is unreadable, which must not flood the log. */
     private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     final String name;
+    final String formerName;
     private final ClusterNode node;
     private final AtomicLong warnedNs = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NS);
 
     public SessionMap(Vertx vertx, String name) {
         this.name = name;
+        formerName = name + ".former";
         try { // Vert.x 4 and 5 each have their own class of this name, in a module that depends on this one
             node = ((ClusterManagerBase) Class.forName("io.bop.vxc.vertx.BopClusterManager")
                     .getMethod("of", Vertx.class).invoke(null, vertx)).node();
@@ -43,11 +47,11 @@ public final class SessionMap {
     }
 
     public Future<Void> clear() {
-        return send(VxcMap::clear).mapEmpty();
+        return send(name, VxcMap::clear).mapEmpty();
     }
 
     public Future<Integer> size() {
-        return send(VxcMap::size).map(size -> (int) Math.min(size, Integer.MAX_VALUE));
+        return send(name, VxcMap::size).map(size -> (int) Math.min(size, Integer.MAX_VALUE));
     }
 
     /** Returns the entry as a running request sees it, or null. */
@@ -55,24 +59,39 @@ public final class SessionMap {
         return get(id).map(this::live);
     }
 
-    /** The id comes from a cookie, so one that is too long for a key is merely unknown. */
     Future<byte[]> get(String id) {
+        return get(name, id);
+    }
+
+    Future<byte[]> getFormer(String id) {
+        return get(formerName, id);
+    }
+
+    /** The id comes from a cookie, so one that is too long for a key is merely unknown. */
+    private Future<byte[]> get(String mapName, String id) {
         byte[] key = key(id);
-        return key.length > Limits.KEY_SIZE_MAX ? Future.succeededFuture() : send(map -> map.get(key));
+        return key.length > Limits.KEY_SIZE_MAX ? Future.succeededFuture() : send(mapName, map -> map.get(key));
     }
 
     Future<byte[]> remove(String id) {
-        return send(map -> map.remove(key(id)));
+        return send(name, map -> map.remove(key(id)));
     }
 
     /** Returns whether the entry was as expected, and has been written. {@code null} expects no entry. */
     Future<Boolean> replace(SessionEntry expected, SessionEntry entry) {
-        if (expected != null && expected.isGone()) {
-            return Future.succeededFuture(false);
-        }
-        return send(map -> expected == null
-                ? map.putIfAbsent(key(entry.id), entry.bytes, entry.ttlMs()).thenApply(found -> found == null)
-                : map.replaceIf(key(entry.id), expected.bytes, entry.bytes, entry.ttlMs()));
+        return expected != null && expected.isGone() ? Future.succeededFuture(false)
+                : replace(name, entry.id, expected == null ? null : expected.bytes, entry.bytes, entry.ttlMs());
+    }
+
+    /** The record outlasts the youth of its id, and the requests that still have that id. */
+    Future<Boolean> replaceFormer(String id, byte[] expected, byte[] record) {
+        return replace(formerName, id, expected, record, SessionIds.YOUTH_MS_MAX);
+    }
+
+    private Future<Boolean> replace(String mapName, String id, byte[] expected, byte[] value, long ttlMs) {
+        return send(mapName, map -> expected == null
+                ? map.putIfAbsent(key(id), value, ttlMs).thenApply(found -> found == null)
+                : map.replaceIf(key(id), expected, value, ttlMs));
     }
 
     SessionEntry live(byte[] bytes) {
@@ -91,7 +110,7 @@ public final class SessionMap {
         }
     }
 
-    private void warn(String message) {
+    void warn(String message) {
         long lastNs = warnedNs.get();
         long nowNs = System.nanoTime();
         if (nowNs - lastNs >= WARNING_INTERVAL_NS && warnedNs.compareAndSet(lastNs, nowNs)) {
@@ -99,9 +118,9 @@ public final class SessionMap {
         }
     }
 
-    private <T> Future<T> send(Function<VxcMap, CompletionStage<T>> request) {
+    private <T> Future<T> send(String mapName, Function<VxcMap, CompletionStage<T>> request) {
         return Contexts.future(node.vertx(),
-                node.inSession(client -> request.apply(client.map(name).direct().ordered(node.orderOfData(0)))));
+                node.inSession(client -> request.apply(client.map(mapName).direct().ordered(node.orderOfData(0)))));
     }
 
     private static byte[] key(String id) {

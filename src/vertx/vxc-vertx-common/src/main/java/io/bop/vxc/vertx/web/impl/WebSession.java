@@ -5,7 +5,9 @@ import io.vertx.core.Future;
 import io.vertx.ext.web.Session;
 import io.vertx.ext.web.sstore.AbstractSession;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
@@ -25,10 +27,14 @@ final class WebSession extends AbstractSession {
     volatile String destroyedId;
     /** Whether the base is known to be gone. */
     volatile boolean lost;
+    /** The new id for which this copy has removed the base's id, and the entry that it found there; null if none. */
+    volatile String successor;
+    volatile SessionEntry retired;
     /** Whether an access waits for a refresh, which a put makes unnecessary. */
     final AtomicBoolean refreshDue = new AtomicBoolean();
 
     private final WebSessions store;
+    private final Collection<Object> registrations = new ConcurrentLinkedQueue<>();
     /** Guarded by this. */
     private Future<Void> lastOperation = Future.succeededFuture();
     private volatile String oldId;
@@ -39,7 +45,7 @@ final class WebSession extends AbstractSession {
     }
 
     Session created(long timeoutMs, int idLength) {
-        setId(store.ids.apply(idLength));
+        setId(store.ids.generate(2 * idLength, timeoutMs)); // the stock store has two characters per byte
         setTimeout(timeoutMs);
         setAccessed();
         return this;
@@ -59,6 +65,8 @@ final class WebSession extends AbstractSession {
         baseline = ownValues;
         doubt = null;
         lost = false;
+        successor = null;
+        retired = null;
         setVersion(entry.version);
     }
 
@@ -123,6 +131,7 @@ final class WebSession extends AbstractSession {
     @Override
     public void destroy() {
         destroyedId = oldId == null ? id() : oldId;
+        registrations.add(store.owners.register(id(), this));
         super.destroy();
     }
 
@@ -130,8 +139,9 @@ final class WebSession extends AbstractSession {
     public Session regenerateId() {
         if (oldId == null) {
             oldId = id();
+            registrations.add(store.owners.register(oldId, this));
         }
-        setId(store.ids.apply(id().length() / 2)); // two hexadecimal digits per byte
+        setId(store.ids.generate(id().length(), timeout()));
         return this;
     }
 

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.web.impl;
 
+import static io.bop.vxc.vertx.web.impl.SessionMap.ATTEMPTS_MAX;
 import static io.vertx.core.Future.failedFuture;
 import static io.vertx.core.Future.succeededFuture;
 
@@ -7,16 +8,8 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Session;
-import io.vertx.ext.web.sstore.ClusteredSessionStore;
-import io.vertx.ext.web.sstore.SessionStore;
-import java.lang.ref.WeakReference;
-import java.util.Collections;
-import java.util.Map;
-import java.util.WeakHashMap;
-import java.util.function.IntFunction;
 
 /**
  * Reads and writes sessions with optimistic concurrency control. Every write to an existing id is conditional on the
@@ -26,85 +19,44 @@ import java.util.function.IntFunction;
  * <p>Messages omit session ids, which are credentials.
  */
 public final class WebSessions {
-    /** Attempts of a conditional write. Each failed one means that another request has written the session. */
-    private static final int ATTEMPTS_MAX = 100;
     private static final String CHANGED = "another request has changed it";
     private static final String GONE = "it has been deleted, has expired or has a new id";
 
     public final SessionMap map;
     final Vertx vertx;
-    final IntFunction<String> ids;
-    private final long[] retryDelaysMs;
-    private final Map<String, Removal> removals = Collections.synchronizedMap(new WeakHashMap<>());
-
-    /**
-     * What a delete has removed. To change an id, SessionHandler calls {@code delete(session.oldId())} and then
-     * {@code put(session)}. Each copy of a session has its own instance of the id, which links the two calls.
-     */
-    private static final class Removal extends WeakReference<String> {
-        final byte[] bytes;
-
-        Removal(String id, byte[] bytes) {
-            super(id);
-            this.bytes = bytes;
-        }
-    }
+    final SessionIds ids = new SessionIds();
+    final IdOwners owners = new IdOwners();
+    private final Lineage lineage;
+    private final SessionReader reader;
 
     public WebSessions(Vertx vertx, SessionMap map, long retryTimeoutMs) {
         this.vertx = vertx;
         this.map = map;
-        SessionStore stock = ClusteredSessionStore.create(vertx); // only for its ids; it sends no request
-        ids = length -> stock.createSession(0, length).id();
-        // The first retry is early, because most writes take a few milliseconds.
-        retryDelaysMs = retryTimeoutMs == 0 ? new long[0]
-                : new long[] {retryTimeoutMs / 10, retryTimeoutMs / 2 - retryTimeoutMs / 10};
+        lineage = new Lineage(map, Polling.dense(vertx, Polling.SLOW_WRITE_MS));
+        reader = new SessionReader(vertx, map, lineage, () -> new WebSession(this), retryTimeoutMs);
     }
 
     public Session create(long timeoutMs, int idLength) {
         return new WebSession(this).created(timeoutMs, idLength);
     }
 
-    // ---- reads ----
-
     public Future<Session> get(String id) {
-        return get(id, 0, true);
+        return reader.get(id);
     }
 
-    private Future<Session> get(String id, int misses, boolean mayHold) {
-        return map.get(id).compose(bytes -> {
-            if (bytes == null) {
-                return misses == retryDelaysMs.length ? succeededFuture()
-                        : delay(retryDelaysMs[misses]).compose(timer -> get(id, misses + 1, mayHold));
-            }
-            WebSession session = new WebSession(this);
-            SessionEntry entry = map.decode(bytes, session.values());
-            if (entry == null || entry.isExpired()) {
-                return succeededFuture();
-            } else if (!mayHold || !entry.needsHold()) {
-                return succeededFuture(session.loaded(entry));
-            }
-            SessionEntry held = entry.held();
-            return map.replace(entry, held).compose(
-                    done -> done ? succeededFuture(session.loaded(held)) : get(id, misses, false),
-                    failure -> succeededFuture(session.loaded(entry))); // the put reports that writes fail
-        });
-    }
-
-    private Future<Long> delay(long ms) {
-        Promise<Long> elapsed = Promise.promise();
-        vertx.setTimer(Math.max(1, ms), elapsed::complete);
-        return elapsed.future();
-    }
-
-    // ---- writes ----
-
+    /** SessionHandler calls this for a logout, and with the old id before it stores a regenerated session. */
     public Future<Void> delete(String id) {
-        return map.remove(id).map(bytes -> {
-            if (bytes != null) {
-                removals.put(id, new Removal(id, bytes));
-            }
-            return null;
-        });
+        WebSession session = owners.find(id);
+        if (session == null) {
+            return lineage.delete(id);
+        }
+        String newId = session.id();
+        if (session.isDestroyed() || id.equals(session.destroyedId)) {
+            return session.enqueue(
+                    () -> lineage.delete(id).compose(deleted -> lineage.deleteDescendants(id, newId, entry -> true)));
+        }
+        return session.enqueue(
+                () -> session.base != null && session.base.id.equals(id) ? retire(session, newId) : lineage.delete(id));
     }
 
     /** Stores the values that the session has now, after its earlier puts have completed. */
@@ -136,16 +88,15 @@ public final class WebSessions {
     private Future<Void> store(WebSession session, String id, byte[] data, TrackedValues.Usage usage) {
         SessionEntry base = session.base;
         SessionChange change = new SessionChange(session.baseline, data, usage, session.doubt != null);
-        if (base != null && base.id.equals(id)) {
-            return change.isEmpty() ? refresh(session, base, ATTEMPTS_MAX)
-                    : update(session, base, change, ATTEMPTS_MAX);
-        } else if (base == null || base.id.equals(session.destroyedId)) {
+        if (base == null || base.id.equals(session.destroyedId) && !base.id.equals(id)) {
             return insert(session, id, data, data);
+        } else if (base.id.equals(id) && change.isEmpty()) {
+            return refresh(session, base, ATTEMPTS_MAX);
         }
-        Removal removal = removals.get(base.id);
-        return removal != null && removal.get() == session.oldId() // the same instance
-                ? move(session, id, map.live(removal.bytes), change)
-                : map.read(base.id).compose(old -> move(session, id, old, change));
+        Future<Void> stored = base.id.equals(id) ? update(session, base, change, ATTEMPTS_MAX)
+                : retire(session, id).compose(retired -> move(session, id, change));
+        return stored.compose(done -> !change.removesUser() ? succeededFuture()
+                : lineage.deleteDescendants(base.id, id, entry -> SessionChange.hasUser(entry.data)));
     }
 
     /** SessionHandler calls put right after setAccessed, which must not cost a second write. */
@@ -178,10 +129,12 @@ public final class WebSessions {
     }
 
     private Future<Void> update(WebSession session, SessionEntry current, SessionChange change, int attempts) {
-        if (current == null) {
-            return change.onlyReads() || change.removesUser() ? succeededFuture() : conflict(session, GONE);
-        } else if (attempts == 0) {
-            return change.onlyReads() ? succeededFuture() : conflict(session, CHANGED);
+        if (current == null || attempts == 0) {
+            session.lost = current == null;
+            if (change.removesUser()) { // the entry may still exist, contended or unreadable
+                return lineage.delete(session.base.id);
+            }
+            return change.onlyReads() ? succeededFuture() : conflict(session, current == null ? GONE : CHANGED);
         }
         byte[] merged = change.applyTo(current.data, false);
         if (merged == null) {
@@ -195,26 +148,37 @@ public final class WebSessions {
     }
 
     private Future<Void> insert(WebSession session, String id, byte[] data, byte[] ownValues) {
-        if (session.isDestroyed()) { // while this put was waiting, so the delete may have overtaken it
-            return conflict(session, GONE);
-        }
         return write(session, null, new SessionEntry(id, session.timeout(), session.version() + 1, data), ownValues)
                 .compose(done -> done ? succeededFuture() : conflict(session, CHANGED));
     }
 
+    private Future<Void> retire(WebSession session, String newId) {
+        return newId.equals(session.successor) ? succeededFuture() : lineage.retire(session.base, newId).map(last -> {
+            session.successor = newId;
+            session.retired = last == null ? session.retired : last;
+            return null;
+        });
+    }
+
     /**
-     * Stores a session under its new id. The old entry is already deleted, so after a conflict the new id still gets
-     * the values of the other request.
-     *
-     * @param old the last entry under the old id, or null if it expired or another request deleted it
+     * Stores a session under its new id. The old entry is already removed, so after a conflict the new id still gets
+     * the values of the other request. If two requests regenerate the id, both succeed, because the browser keeps the
+     * cookie of the later response. That excludes a copy that already knew its session to be gone.
      */
-    private Future<Void> move(WebSession session, String id, SessionEntry old, SessionChange change) {
-        if (old == null) { // if a login form is submitted twice, the browser keeps the cookie of the second response
-            return change.addsUser() ? insert(session, id, change.after, change.after) : conflict(session, GONE);
-        }
-        byte[] merged = change.applyTo(old.data, true);
-        return merged != null ? insert(session, id, merged, change.after)
-                : insert(session, id, old.data, change.before).compose(inserted -> conflict(session, CHANGED));
+    private Future<Void> move(WebSession session, String id, SessionChange change) {
+        Future<byte[]> inherited = session.retired != null ? succeededFuture(session.retired.data)
+                : session.lost ? succeededFuture() : lineage.inherit(session.base.id, id);
+        return inherited.compose(old -> {
+            if (old == null && change.addsUser()) { // new credentials need no earlier session
+                return insert(session, id, change.after, change.after);
+            } else if (old == null) {
+                return lineage.markDeleted(id) // so that no request waits for it
+                        .compose(marked -> change.removesUser() ? succeededFuture() : conflict(session, GONE));
+            }
+            byte[] merged = change.applyTo(old, true);
+            return merged != null ? insert(session, id, merged, change.after)
+                    : insert(session, id, old, change.before).compose(inserted -> conflict(session, CHANGED));
+        });
     }
 
     private Future<Boolean> write(WebSession session, SessionEntry expected, SessionEntry entry, byte[] ownValues) {

@@ -1,0 +1,64 @@
+package io.bop.vxc.vertx.web.impl;
+
+import static io.vertx.core.Future.succeededFuture;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.ext.web.Session;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+/**
+ * Loads the session of a request. SessionHandler responds before it has stored a session, and replaces the cookie of a
+ * request whose session is unknown. A read therefore waits for an unknown id: briefly in general, and for a slow write
+ * if the id is {@linkplain SessionIds young} and has not been removed. Thread-safe.
+ */
+final class SessionReader {
+    /** Requests that wait for a slow write. Forged ids look young too; beyond this limit they get the brief wait. */
+    private static final int LONG_WAITS_MAX = 1000;
+
+    private final SessionMap map;
+    private final Lineage lineage;
+    private final Supplier<WebSession> copies;
+    private final boolean waits;
+    private final Polling briefWait;
+    private final Polling longWait;
+    private final Semaphore longWaits = new Semaphore(LONG_WAITS_MAX);
+
+    SessionReader(Vertx vertx, SessionMap map, Lineage lineage, Supplier<WebSession> copies, long retryTimeoutMs) {
+        this.map = map;
+        this.lineage = lineage;
+        this.copies = copies;
+        waits = retryTimeoutMs > 0;
+        briefWait = Polling.sparse(vertx, retryTimeoutMs / 2); // SessionHandler asks twice
+        longWait = Polling.dense(vertx, Math.max(retryTimeoutMs, Polling.SLOW_WRITE_MS) / 2);
+    }
+
+    Future<Session> get(String id) {
+        return map.get(id).compose(bytes -> bytes == null && waits ? await(id).compose(late -> load(late, true))
+                : load(bytes, true));
+    }
+
+    private Future<byte[]> await(String id) {
+        Future<Boolean> settled = SessionIds.isYoung(id) ? lineage.isKnown(id) : succeededFuture(true);
+        return settled.compose(brief -> brief || !longWaits.tryAcquire()
+                ? briefWait.until(null, () -> map.get(id), Objects::nonNull)
+                : longWait.until(null, () -> map.get(id), Objects::nonNull).andThen(outcome -> longWaits.release()));
+    }
+
+    private Future<Session> load(byte[] bytes, boolean mayHold) {
+        WebSession session = copies.get();
+        SessionEntry entry = bytes == null ? null : map.decode(bytes, session.values());
+        if (entry == null || entry.isExpired()) {
+            return succeededFuture();
+        } else if (!mayHold || !entry.needsHold()) {
+            return succeededFuture(session.loaded(entry));
+        }
+        SessionEntry held = entry.held();
+        return map.replace(entry, held).compose(
+                done -> done ? succeededFuture(session.loaded(held))
+                        : map.get(entry.id).compose(current -> load(current, false)),
+                failure -> succeededFuture(session.loaded(entry))); // the put reports that writes fail
+    }
+}
