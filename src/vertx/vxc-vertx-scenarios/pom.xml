@@ -15,6 +15,7 @@
     that Vert.x 5 also has. vxc-vertx4 and vxc-vertx5 run the scenarios.</description>
 
   <properties>
+    <vertx4.oauth2.version>4.5.27</vertx4.oauth2.version> <!-- it lags behind vertx-core -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.vertx.scenarios</module.name>
   </properties>
@@ -44,6 +45,12 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
       <version>${vertx4.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-auth-oauth2</artifactId>
+      <version>${vertx4.oauth2.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -14,6 +14,7 @@
   <description>A Vert.x 4.5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
+    <vertx4.oauth2.version>4.5.27</vertx4.oauth2.version> <!-- it lags behind vertx-core -->
     <module.name>io.bop.vxc.vertx4</module.name>
   </properties>
 
@@ -55,6 +56,12 @@
     <dependency>
       <groupId>io.bop</groupId>
       <artifactId>vxc-vertx-scenarios</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-auth-oauth2</artifactId>
+      <version>${vertx4.oauth2.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Vert.x's own suites; FaultToleranceTest's JVMs take the first manager of the classpath, and the tests' jar has

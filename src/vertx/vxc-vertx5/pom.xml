@@ -14,6 +14,7 @@
   <description>A Vert.x 5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
+    <vertx5.oauth2.version>5.1.6</vertx5.oauth2.version> <!-- it lags behind vertx-core -->
     <module.name>io.bop.vxc.vertx5</module.name>
   </properties>
 
@@ -66,6 +67,12 @@
     <dependency>
       <groupId>io.bop</groupId>
       <artifactId>vxc-vertx-scenarios</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-auth-oauth2</artifactId>
+      <version>${vertx5.oauth2.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Vert.x's own suites; FaultToleranceTest's JVMs take the first manager of the classpath, and the tests' jar has
