@@ -65,6 +65,16 @@ public abstract class WebSessionLogins extends WebSessionScenario {
     }
 
     @Test
+    void aSecondFlushAfterALoginKeepsALaterChange() {
+        Session login = load(id);
+        of(logIn(login));
+        save(load(login.id()).put("n", 1));
+        of(store.delete(login.oldId()));
+        save(login);
+        assertEquals(1, value(login.id(), "n"));
+    }
+
+    @Test
     void anOldIdGivesNoAccessToTheNewSession() {
         Session reader = load(id);
         Session writer = load(id);

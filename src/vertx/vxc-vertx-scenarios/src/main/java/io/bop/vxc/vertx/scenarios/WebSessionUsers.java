@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Concurrent requests of a user who is logged in through Vert.x Web's handlers. */
 public abstract class WebSessionUsers extends WebSessionScenario {
     private static final Consumer<RoutingContext> CART = request -> request.session().put("cart", 1);
+    private static final Consumer<RoutingContext> ROTATE = request -> request.session().regenerateId();
     private static final Consumer<RoutingContext> RENAME = request -> request.user().principal().put("username", "b");
 
     private WebApplication web;
@@ -72,6 +73,10 @@ public abstract class WebSessionUsers extends WebSessionScenario {
         return RoleBasedAuthorization.create(role).match(begin(id).user());
     }
 
+    private boolean hasUser(String sessionId) {
+        return load(sessionId) != null && begin(sessionId).user() != null;
+    }
+
     @Test
     void cachedAuthorizationsCauseNoConflict() {
         of(race(cache("a"), CART));
@@ -118,18 +123,17 @@ public abstract class WebSessionUsers extends WebSessionScenario {
 
     @Test
     void aLogoutWinsOverARegeneration() {
-        Consumer<RoutingContext> rotate = request -> request.session().regenerateId();
         Consumer<RoutingContext> cleared = request -> web.handler.setUser(request, null);
-        for (Consumer<RoutingContext> logout : asList(WebApplication::clearUser, cleared, rotate.andThen(cleared))) {
+        for (Consumer<RoutingContext> logout : asList(WebApplication::clearUser, cleared, ROTATE.andThen(cleared))) {
             // Of two regenerations, this many precede the logout. It has the old id, or that of the first of them.
             for (int earlier = 0; earlier <= 2; earlier++) {
                 for (boolean withNewId : earlier == 0 ? asList(false) : asList(false, true)) {
                     logIn();
                     List<RoutingContext> rotations = asList(begin(id), begin(id));
                     RoutingContext leaving = begin(id);
-                    rotations.subList(0, earlier).forEach(request -> of(flush(request, rotate)));
+                    rotations.subList(0, earlier).forEach(request -> of(flush(request, ROTATE)));
                     of(flush(withNewId ? begin(rotations.get(0).session().id()) : leaving, logout));
-                    rotations.subList(earlier, 2).forEach(request -> assertStoredOrConflict(flush(request, rotate)));
+                    rotations.subList(earlier, 2).forEach(request -> assertStoredOrConflict(flush(request, ROTATE)));
                     rotations.forEach(request -> assertFalse(hasUser(request.session().id())));
                 }
             }
@@ -147,7 +151,22 @@ public abstract class WebSessionUsers extends WebSessionScenario {
         assertEquals(1, value(login.session().id(), "cart"));
     }
 
-    private boolean hasUser(String sessionId) {
-        return load(sessionId) != null && begin(sessionId).user() != null;
+    @Test
+    void anAnonymousRequestDoesNotRemoveAConcurrentLogin() {
+        id = create(store);
+        Consumer<RoutingContext> login = request -> of(web.handler.setUser(request, User.fromName("a")));
+        assertConflict(race(login, CART), "changed");
+        assertTrue(hasUser(id));
+    }
+
+    @Test
+    void aRevocationByIdWinsOverRunningRequests() {
+        for (Consumer<RoutingContext> action : asList(cache("a"), CART, CART.andThen(ROTATE))) {
+            logIn();
+            RoutingContext running = begin(id);
+            of(store.delete(id));
+            assertStoredOrConflict(flush(running, action));
+            assertFalse(hasUser(id) || hasUser(running.session().id()));
+        }
     }
 }
