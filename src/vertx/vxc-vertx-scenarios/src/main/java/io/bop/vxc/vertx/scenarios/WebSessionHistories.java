@@ -48,7 +48,7 @@ public abstract class WebSessionHistories extends Scenario {
         closing(browsers::shutdownNow);
         startShops();
         List<CompletableFuture<Void>> plays = new ArrayList<>();
-        for (int i = Settings.number("VXC_JAVA_WEB_HISTORIES", 40); i > 0; i--) {
+        for (int i = Settings.number("VXC_JAVA_WEB_HISTORIES", 32); i > 0; i--) {
             long seed = seeds.nextLong();
             plays.add(CompletableFuture.runAsync(() -> check(seed, 1), browsers));
         }

@@ -6,7 +6,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Session;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
@@ -24,7 +23,7 @@ final class SessionReader {
     private final boolean waits;
     private final Polling briefWait;
     private final Polling longWait;
-    private final Semaphore longWaits = new Semaphore(LONG_WAITS_MAX);
+    private final WaitLimit longWaits;
 
     SessionReader(Vertx vertx, SessionMap map, Lineage lineage, Supplier<WebSession> copies, long retryTimeoutMs) {
         this.map = map;
@@ -32,7 +31,9 @@ final class SessionReader {
         this.copies = copies;
         waits = retryTimeoutMs > 0;
         briefWait = Polling.sparse(vertx, retryTimeoutMs / 2); // SessionHandler asks twice
-        longWait = Polling.dense(vertx, Math.max(retryTimeoutMs, Polling.SLOW_WRITE_MS) / 2);
+        long longWaitMs = Math.max(retryTimeoutMs, Polling.SLOW_WRITE_MS) / 2;
+        longWait = Polling.dense(vertx, longWaitMs);
+        longWaits = new WaitLimit(LONG_WAITS_MAX, longWaitMs);
     }
 
     Future<Session> get(String id) {
@@ -42,9 +43,12 @@ final class SessionReader {
 
     private Future<byte[]> await(String id) {
         Future<Boolean> settled = SessionIds.isYoung(id) ? lineage.isKnown(id) : succeededFuture(true);
-        return settled.compose(brief -> brief || !longWaits.tryAcquire()
-                ? briefWait.until(null, () -> map.get(id), Objects::nonNull)
-                : longWait.until(null, () -> map.get(id), Objects::nonNull).andThen(outcome -> longWaits.release()));
+        return settled.compose(brief -> {
+            long nowNs = System.nanoTime();
+            Supplier<Future<byte[]>> read = () -> map.get(id);
+            return brief || !longWaits.tryBegin(nowNs) ? briefWait.until(null, read, Objects::nonNull)
+                    : longWait.until(null, read, Objects::nonNull).andThen(outcome -> longWaits.end(nowNs));
+        });
     }
 
     private Future<Session> load(byte[] bytes, boolean mayHold) {
