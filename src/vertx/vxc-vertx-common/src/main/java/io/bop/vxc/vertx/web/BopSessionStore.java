@@ -68,7 +68,7 @@ public final class BopSessionStore implements ClusteredSessionStore {
      *
      * @param options {@code mapName}, by default {@code vertx-web.sessions}, and {@code retryTimeout}, the milliseconds
      *     for which a request waits for an unknown session that another JVM may still be storing, by default 250;
-     *     unless it is 0, a request waits at least 5 s for an id that was generated in the last minute
+     *     unless it is 0, a request waits at least 5 s for an id that was generated or replaced in the last minute
      * @throws IllegalArgumentException if an option is unknown or invalid, or Vert.x does not use
      *     {@code BopClusterManager}
      */

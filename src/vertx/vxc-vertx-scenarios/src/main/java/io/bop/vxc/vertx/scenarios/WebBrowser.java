@@ -88,6 +88,11 @@ final class WebBrowser {
         return new JsonObject(send(shops.get(0) + "/show?flush", sessionId, null, false).body);
     }
 
+    /** Returns whether BopSessionStore has the session, without waiting for it. */
+    boolean exists(String sessionId) {
+        return Boolean.parseBoolean(control(0, "/exists?id=" + sessionId));
+    }
+
     private void start(Request request) {
         String shop = shops.get(request.jvm);
         String token = request.path.startsWith("/csrf")

@@ -137,12 +137,13 @@ public abstract class WebSessionHistories extends Scenario {
             }
         }
         if (round.effect == Effect.LOGOUT) {
-            browser.ids.forEach(id -> assertFalse(browser.show(id).getBoolean("loggedIn"), "an id is logged in"));
+            browser.ids.stream().filter(browser::exists)
+                    .forEach(id -> assertFalse(browser.show(id).getBoolean("loggedIn"), "an id is logged in"));
             return;
         }
         WebHistory.KEYS.forEach(key -> assertEquals(round.values.get(key), page.getString(key), key));
         if (round.effect == Effect.NEW_ID) {
-            assertFalse(browser.show(browser.ids.iterator().next()).getBoolean("loggedIn"), "the old id is logged in");
+            assertFalse(browser.exists(browser.ids.iterator().next()), "the old id is valid");
         }
     }
 }

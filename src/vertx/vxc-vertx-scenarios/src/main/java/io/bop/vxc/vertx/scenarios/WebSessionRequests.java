@@ -53,10 +53,11 @@ public abstract class WebSessionRequests extends WebSessionScenario {
         assertUser("first");
         assertEquals(2, value(web.cookie, "visits"));
         web.cookie = anonymous;
-        assertCost(8, 1, () -> get("/visit"));
+        assertCost(24, 1, () -> get("/visit")); // the long wait, in which a browser cancels the old page's requests
         assertEquals(1, value(web.cookie, "visits"));
-        for (String expired : asList(stock.createSession(TIMEOUT_MS).id(), store.createSession(1).id())) {
-            web.cookie = expired;
+        of(store.delete(web.cookie));
+        for (String gone : asList(web.cookie, stock.createSession(TIMEOUT_MS).id(), store.createSession(1).id())) {
+            web.cookie = gone;
             assertCost(6, 1, () -> get("/visit"));
         }
     }

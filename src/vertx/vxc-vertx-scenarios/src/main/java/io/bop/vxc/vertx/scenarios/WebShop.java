@@ -79,6 +79,8 @@ final class WebShop {
         });
         router.route("/writes").handler(
                 request -> request.json(new JsonObject().put("pending", writes).put("slowestMs", slowestMs)));
+        router.route("/exists").handler(request -> BopSessionStore.create(vertx, 0).get(request.queryParams().get("id"))
+                .onSuccess(session -> request.end(String.valueOf(session != null))).onFailure(request::fail));
 
         SessionHandler sessions = SessionHandler.create(observed(store));
         router.route().handler(sessions);

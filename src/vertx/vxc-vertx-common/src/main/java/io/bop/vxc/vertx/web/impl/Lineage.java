@@ -44,11 +44,6 @@ final class Lineage {
         boolean deleted;
     }
 
-    /** Returns whether the id has a record, which shows that its first write is no longer in flight. */
-    Future<Boolean> isKnown(String id) {
-        return map.getFormer(id).map(bytes -> bytes != null);
-    }
-
     Future<Void> delete(String id) {
         return map.remove(id).compose(bytes -> bytes == null ? succeededFuture() : markDeleted(id));
     }

@@ -13,7 +13,7 @@ final class Polling {
 
     private final Vertx vertx;
     private final long totalMs;
-    /** The delays, as percentages of the total. The first is short, because most writes take a few milliseconds. */
+    /** The delays, as percentages of the total. */
     private final int[] percentages;
 
     private Polling(Vertx vertx, long totalMs, int... percentages) {
@@ -23,11 +23,11 @@ final class Polling {
     }
 
     /** For a write that is unlikely to come. */
-    static Polling sparse(Vertx vertx, long totalMs) {
-        return new Polling(vertx, totalMs, 20, 80);
+    static Polling once(Vertx vertx, long totalMs) {
+        return new Polling(vertx, totalMs, 100);
     }
 
-    /** For a write that is expected. */
+    /** For a write that is expected. The first delay is short, because most writes take a few milliseconds. */
     static Polling dense(Vertx vertx, long totalMs) {
         return new Polling(vertx, totalMs, 1, 2, 4, 8, 10, 15, 15, 15, 15, 15);
     }

@@ -10,27 +10,33 @@ import java.util.function.Supplier;
 
 /**
  * Loads the session of a request. SessionHandler responds before it has stored a session, and replaces the cookie of a
- * request whose session is unknown. A read therefore waits for an unknown id: briefly in general, and for a slow write
- * if the id is {@linkplain SessionIds young} and has not been removed. Thread-safe.
+ * request whose session is unknown. A read therefore waits for an unknown id. The wait is brief, except in two cases
+ * in which the new cookie would replace that of a login:
+ *
+ * <ul>
+ * <li>The id is {@linkplain SessionIds young} and has not been removed, so its write is slow.
+ * <li>The id has just been regenerated, so the request comes from the page before the login. The browser cancels it
+ *     when it shows the next page.
+ * </ul>
+ *
+ * <p>Thread-safe.
  */
 final class SessionReader {
-    /** Requests that wait for a slow write. Forged ids look young too; beyond this limit they get the brief wait. */
+    /** Requests in the long wait. Forged ids look young too; beyond this limit they get the brief wait. */
     private static final int LONG_WAITS_MAX = 1000;
 
     private final SessionMap map;
-    private final Lineage lineage;
     private final Supplier<WebSession> copies;
     private final boolean waits;
     private final Polling briefWait;
     private final Polling longWait;
     private final WaitLimit longWaits;
 
-    SessionReader(Vertx vertx, SessionMap map, Lineage lineage, Supplier<WebSession> copies, long retryTimeoutMs) {
+    SessionReader(Vertx vertx, SessionMap map, Supplier<WebSession> copies, long retryTimeoutMs) {
         this.map = map;
-        this.lineage = lineage;
         this.copies = copies;
         waits = retryTimeoutMs > 0;
-        briefWait = Polling.sparse(vertx, retryTimeoutMs / 2); // SessionHandler asks twice
+        briefWait = Polling.once(vertx, retryTimeoutMs / 2); // SessionHandler asks twice
         long longWaitMs = Math.max(retryTimeoutMs, Polling.SLOW_WRITE_MS) / 2;
         longWait = Polling.dense(vertx, longWaitMs);
         longWaits = new WaitLimit(LONG_WAITS_MAX, longWaitMs);
@@ -42,8 +48,8 @@ final class SessionReader {
     }
 
     private Future<byte[]> await(String id) {
-        Future<Boolean> settled = SessionIds.isYoung(id) ? lineage.isKnown(id) : succeededFuture(true);
-        return settled.compose(brief -> {
+        return map.getFormer(id).map(FormerId::decode).compose(record -> {
+            boolean brief = record == FormerId.UNKNOWN ? !SessionIds.isYoung(id) : record.deleted;
             long nowNs = System.nanoTime();
             Supplier<Future<byte[]>> read = () -> map.get(id);
             return brief || !longWaits.tryBegin(nowNs) ? briefWait.until(null, read, Objects::nonNull)

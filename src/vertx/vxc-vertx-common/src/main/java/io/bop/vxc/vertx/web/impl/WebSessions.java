@@ -33,7 +33,7 @@ public final class WebSessions {
         this.vertx = vertx;
         this.map = map;
         lineage = new Lineage(map, Polling.dense(vertx, Polling.SLOW_WRITE_MS));
-        reader = new SessionReader(vertx, map, lineage, () -> new WebSession(this), retryTimeoutMs);
+        reader = new SessionReader(vertx, map, () -> new WebSession(this), retryTimeoutMs);
     }
 
     public Session create(long timeoutMs, int idLength) {
