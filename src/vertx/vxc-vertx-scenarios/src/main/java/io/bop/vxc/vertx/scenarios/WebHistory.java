@@ -127,15 +127,15 @@ final class WebHistory {
     private List<Request> ordinary(int count) {
         List<Request> requests = new ArrayList<>();
         while (requests.size() < count) {
-            int kind = random.nextInt(5);
+            int kind = random.nextInt(7);
             Request request;
             if (kind < 2) { // without a user, this stores the URL to which a login returns
                 request = new Request("/private/" + random.nextInt(WebShop.ROLES) + "/read", Effect.NONE);
                 request.key = pick(KEYS);
             } else {
                 String prefix = random.nextInt(3) == 0 ? "/csrf" : prefix();
-                request = put(prefix + (kind == 2 ? "/append" : "/put"), Effect.NONE, pick(KEYS));
-                request.source = kind == 2 ? pick(KEYS) : null;
+                request = put(prefix + (kind > 3 ? "/append" : "/put"), Effect.NONE, pick(KEYS));
+                request.source = kind > 3 ? pick(KEYS) : null;
             }
             requests.add(request);
         }
