@@ -93,6 +93,15 @@ public abstract class WebSessionUsers extends WebSessionScenario {
     }
 
     @Test
+    void aUserOfTheApplicationsOwnClassCachesAuthorizationsToo() {
+        of(web.handler.setUser(begin(id), new WebMember()));
+        of(race(cache("a"), cache("b").andThen(CART)));
+        assertTrue(hasRole("a") && hasRole("b"));
+        assertConflict(race(request -> ((WebMember) request.user()).level++, cache("c").andThen(
+                request -> request.session().put("cart", 2))), "changed");
+    }
+
+    @Test
     void revokedAuthorizationsAreARealChange() {
         Consumer<RoutingContext> revoke = request -> request.user().authorizations().clear();
         of(flush(begin(id), cache("admin")));
