@@ -94,12 +94,13 @@ public abstract class WebSessionMerges extends WebSessionScenario {
     }
 
     @Test
-    void aLoginReplacesAConcurrentChangeOfTheSameKey() {
+    void aLoginSurvivesAConflictAndOverwritesNothing() {
         String id = create(store);
         Session login = load(id);
         save(load(id).put("n", 1).put("cart", 1));
         login.put("account", "ada").remove("n");
-        of(regenerate(login));
-        assertEquals(new JsonObject().put("account", "ada").put("cart", 1).getMap(), load(login.id()).data());
+        assertConflict(regenerate(login), "changed");
+        assertEquals(new JsonObject().put("account", "ada").put("cart", 1).put("n", 1).getMap(),
+                load(login.id()).data());
     }
 }

@@ -155,9 +155,9 @@ public abstract class WebSessionUsers extends WebSessionScenario {
         RoutingContext login = begin(id);
         save(load(id).put("n", 1).put("cart", 1));
         login.session().regenerateId().remove("n");
-        of(web.handler.setUser(login, User.fromName("a")));
+        assertConflict(web.handler.setUser(login, User.fromName("a")), "changed");
         assertTrue(hasUser(login.session().id()));
-        assertEquals(1, value(login.session().id(), "cart"));
+        assertEquals(1, value(login.session().id(), "n"));
     }
 
     @Test

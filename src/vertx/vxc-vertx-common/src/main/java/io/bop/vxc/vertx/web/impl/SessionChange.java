@@ -1,7 +1,6 @@
 package io.bop.vxc.vertx.web.impl;
 
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -13,9 +12,8 @@ import java.util.Set;
  * <ol>
  * <li>A request that has at most cached authorizations never conflicts, and neither does a logout.
  * <li>A request that keeps the id conflicts if a value that it read or wrote was changed meanwhile.
- * <li>A login, which regenerates the id and adds a value, conflicts only if both requests changed an existing user.
- * <li>Any other regeneration conflicts if both requests changed the same key. Reads do not count, because the browser
- *     already has the new id when the conflict is found.
+ * <li>A request that regenerates the id conflicts if both requests changed the same key, unless both have logged in.
+ *     Reads do not count, because the browser already has the new id when the conflict is found.
  * </ol>
  *
  * <p>Without a conflict, the request's changes replace the stored values. Not thread-safe.
@@ -94,13 +92,17 @@ final class SessionChange {
         return hasUser(before) && !hasUser(after);
     }
 
-    /** Returns the values to store instead of the current ones, or null for a conflict. */
-    byte[] applyTo(byte[] current, boolean regenerated) {
+    /**
+     * Returns the values to store instead of the current ones, or null for a conflict.
+     *
+     * @param retiredId the former id if the request has regenerated it, otherwise null
+     */
+    byte[] applyTo(byte[] current, String retiredId) {
         if (Arrays.equals(before, current)) {
             return after;
         }
         Difference other = new Difference(own().from, values(current));
-        if (conflictsWith(other, regenerated)) {
+        if (conflictsWith(other, retiredId)) {
             return null;
         }
         Map<String, Object> merged = other.to;
@@ -113,17 +115,39 @@ final class SessionChange {
         return SessionData.encode(merged);
     }
 
-    private boolean conflictsWith(Difference other, boolean regenerated) {
+    private boolean conflictsWith(Difference other, String retiredId) {
         if (onlyReads() || removesUser()) {
             return false;
         }
-        boolean overlaps = !Collections.disjoint(own.keys, other.keys);
-        if (!regenerated) {
-            return overlaps || usage.isOutdatedBy(other.keys, other.from.isEmpty() != other.to.isEmpty());
+        Set<String> shared = new HashSet<>(own.keys);
+        shared.retainAll(other.keys);
+        if (retiredId == null) {
+            return !shared.isEmpty() || usage.isOutdatedBy(other.keys, other.from.isEmpty() != other.to.isEmpty());
         }
-        boolean login = addsUser()
-                || own.keys.stream().anyMatch(key -> !own.from.containsKey(key) && !other.to.containsKey(key));
-        return login ? own.from.containsKey(SessionUser.KEY) && own.keys.contains(SessionUser.KEY)
-                && other.keys.contains(SessionUser.KEY) : overlaps;
+        if (addsUser()) {
+            shared.remove(SessionUser.KEY);
+        }
+        if (addsUser() || own.keys.stream().anyMatch(key -> !own.from.containsKey(key))) {
+            // Each submission of a login removes the same values, such as the URL to return to.
+            shared.removeIf(key -> !own.to.containsKey(key) && !other.to.containsKey(key));
+        }
+        // CSRFHandler's token is valid only for the id that it starts with, so replacing it loses nothing.
+        shared.removeIf(key -> String.valueOf(other.to.get(key)).startsWith(retiredId + "/"));
+        return !shared.isEmpty();
+    }
+
+    /**
+     * Returns what the new id gets after a conflict: the current values, and the login. That is the new user or, in an
+     * application's own login, the values that only this request has added.
+     */
+    byte[] loginOver(byte[] current) {
+        Map<String, Object> values = values(current);
+        if (addsUser()) {
+            values.put(SessionUser.KEY, own().to.get(SessionUser.KEY));
+        } else {
+            own().keys.stream().filter(key -> !own.from.containsKey(key))
+                    .forEach(key -> values.putIfAbsent(key, own.to.get(key)));
+        }
+        return SessionData.encode(values);
     }
 }

@@ -136,7 +136,7 @@ public final class WebSessions {
             }
             return change.onlyReads() ? succeededFuture() : conflict(session, current == null ? GONE : CHANGED);
         }
-        byte[] merged = change.applyTo(current.data, false);
+        byte[] merged = change.applyTo(current.data, null);
         if (merged == null) {
             return conflict(session, CHANGED);
         } else if (current != session.base && change.onlyReads() && SessionData.same(current.data, merged)) {
@@ -162,8 +162,8 @@ public final class WebSessions {
 
     /**
      * Stores a session under its new id. The old entry is already removed, so after a conflict the new id still gets
-     * the values of the other request. If two requests regenerate the id, both succeed, because the browser keeps the
-     * cookie of the later response. That excludes a copy that already knew its session to be gone.
+     * the values of the other request, and the login. If two requests regenerate the id, both succeed, because the
+     * browser keeps the cookie of the later response. That excludes a copy that already knew its session to be gone.
      */
     private Future<Void> move(WebSession session, String id, SessionChange change) {
         Future<byte[]> inherited = session.retired != null ? succeededFuture(session.retired.data)
@@ -175,9 +175,10 @@ public final class WebSessions {
                 return lineage.markDeleted(id) // so that no request waits for it
                         .compose(marked -> change.removesUser() ? succeededFuture() : conflict(session, GONE));
             }
-            byte[] merged = change.applyTo(old, true);
+            byte[] merged = change.applyTo(old, session.base.id);
             return merged != null ? insert(session, id, merged, change.after)
-                    : insert(session, id, old, change.before).compose(inserted -> conflict(session, CHANGED));
+                    : insert(session, id, change.loginOver(old), change.before)
+                            .compose(inserted -> conflict(session, CHANGED));
         });
     }
 
