@@ -539,6 +539,11 @@ public final class ClusterNode {
         }
     }
 
+    /** @hidden */
+    public void warn(String message) {
+        log.warn(message);
+    }
+
     VxcClient client() {
         return session.client();
     }

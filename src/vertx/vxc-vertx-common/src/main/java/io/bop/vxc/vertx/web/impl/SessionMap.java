@@ -15,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.logging.Logger;
 
 /**
  * The requests to the map of sessions and to that of their {@linkplain Lineage former ids}. They complete on the
@@ -114,7 +113,7 @@ public final class SessionMap {
         long lastNs = warnedNs.get();
         long nowNs = System.nanoTime();
         if (nowNs - lastNs >= WARNING_INTERVAL_NS && warnedNs.compareAndSet(lastNs, nowNs)) {
-            Logger.getLogger("io.bop.vxc.vertx.BopClusterManager").warning(message);
+            node.warn(message);
         }
     }
 
