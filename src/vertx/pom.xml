@@ -57,6 +57,8 @@
     <quarkus4.vertx.version>5.2.3</quarkus4.vertx.version> <!-- that of its quarkus-bom -->
     <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
     <vertx4.health.version>4.5.36</vertx4.health.version>
+    <vertx4.oauth2.version>4.5.36</vertx4.oauth2.version>
+    <vertx5.oauth2.version>5.2.3</vertx5.oauth2.version>
     <vertx5.web.version>5.2.3</vertx5.web.version>
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.10</vertx5.discovery.version>

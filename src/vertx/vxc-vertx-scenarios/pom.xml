@@ -15,7 +15,6 @@
     that Vert.x 5 also has. vxc-vertx4 and vxc-vertx5 run the scenarios.</description>
 
   <properties>
-    <vertx4.oauth2.version>4.5.27</vertx4.oauth2.version> <!-- it lags behind vertx-core -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <module.name>io.bop.vxc.vertx.scenarios</module.name>
   </properties>

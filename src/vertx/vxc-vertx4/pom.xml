@@ -14,7 +14,6 @@
   <description>A Vert.x 4.5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
-    <vertx4.oauth2.version>4.5.27</vertx4.oauth2.version> <!-- it lags behind vertx-core -->
     <module.name>io.bop.vxc.vertx4</module.name>
   </properties>
 

@@ -14,7 +14,6 @@
   <description>A Vert.x 5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
-    <vertx5.oauth2.version>5.1.6</vertx5.oauth2.version> <!-- it lags behind vertx-core -->
     <module.name>io.bop.vxc.vertx5</module.name>
   </properties>
 
