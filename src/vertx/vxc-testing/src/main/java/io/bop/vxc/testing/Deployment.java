@@ -24,6 +24,8 @@ public final class Deployment {
 
     /** Returns a loader with its own copy of everything on the class path, and of these jars. */
     public static ClassLoader isolatedLoader(File... jars) {
+        // Otherwise that copy of Netty registers a Flight Recorder listener, which retains the loader forever.
+        System.setProperty("io.netty.jfr.enabled", "false");
         List<File> files = new ArrayList<>(Arrays.asList(jars));
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
             files.add(new File(entry));
