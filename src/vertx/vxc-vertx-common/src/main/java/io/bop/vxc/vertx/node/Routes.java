@@ -20,12 +20,17 @@ import java.util.stream.Collectors;
  * only if no connected node has a consumer.
  *
  * <p>The event bus uses one list for both kinds of messages. While a node is disconnected, an interceptor switches the
- * list whenever the kind changes. Thread-safe.
+ * list whenever the kind changes. The oldest supported Vert.x releases select the nodes only after an interceptor has
+ * returned, when another thread may have switched the list back. There, a published message switches it for good.
+ * Thread-safe.
  */
 final class Routes {
     private final Vertx vertx;
     private final Host host;
     private final Handler<DeliveryContext<Object>> interceptor = this::intercept;
+    private final Handler<DeliveryContext<Object>> probe = this::probe; // the next interceptor
+    private final ThreadLocal<Boolean> intercepting = new ThreadLocal<>();
+    private volatile boolean selectsAtOnce; // the event bus is known to select the nodes within next()
     // The following are guarded by this.
     private final Map<String, List<RegistrationInfo>> mixed = new HashMap<>(); // lists with both kinds of nodes
     private final Set<String> publishing = new HashSet<>(); // addresses whose latest message was published
@@ -42,14 +47,14 @@ final class Routes {
             return;
         }
         if (disconnected.isEmpty()) {
-            vertx.eventBus().addOutboundInterceptor(interceptor);
+            vertx.eventBus().addOutboundInterceptor(interceptor).addOutboundInterceptor(probe);
         }
         Set<String> changed = new HashSet<>(disconnected);
         nodes.stream().filter(id -> !changed.remove(id)).forEach(changed::add);
         disconnected = nodes;
         update.accept(changed);
         if (nodes.isEmpty()) {
-            vertx.eventBus().removeOutboundInterceptor(interceptor);
+            vertx.eventBus().removeOutboundInterceptor(interceptor).removeOutboundInterceptor(probe);
             mixed.clear();
             publishing.clear();
         }
@@ -75,32 +80,43 @@ final class Routes {
     }
 
     private void intercept(DeliveryContext<Object> delivery) {
-        if (isMixed(delivery)) {
-            host.routeInOrder(() -> route(delivery));
-        } else {
+        String address = delivery.message().address();
+        if (selectsAtOnce && isMixed(address)) {
+            host.routeInOrder(() -> route(address, delivery));
+            return;
+        }
+        if (!delivery.send()) { // even without a list, because this message may cause the lookup
+            setPublishing(address, true);
+        }
+        intercepting.set(true);
+        try {
             delivery.next();
+        } finally {
+            intercepting.remove();
         }
     }
 
-    /** Records a published message in any case, because it may be about to cause the lookup of its address. */
-    private synchronized boolean isMixed(DeliveryContext<Object> delivery) {
-        String address = delivery.message().address();
-        if (mixed.containsKey(address)) {
-            return true;
+    private void probe(DeliveryContext<Object> delivery) {
+        if (intercepting.get() != null) {
+            selectsAtOnce = true;
         }
-        if (!delivery.send() && !disconnected.isEmpty()) {
-            publishing.add(address);
-        }
-        return false;
+        delivery.next();
+    }
+
+    private synchronized boolean isMixed(String address) {
+        return mixed.containsKey(address);
     }
 
     /** Holds the monitor until the event bus has selected the nodes, so that no other thread switches the list. */
-    private synchronized void route(DeliveryContext<Object> delivery) {
-        String address = delivery.message().address();
-        List<RegistrationInfo> all = mixed.get(address);
-        if (all != null && (delivery.send() ? publishing.remove(address) : publishing.add(address))) {
-            update(address, all);
-        }
+    private synchronized void route(String address, DeliveryContext<Object> delivery) {
+        setPublishing(address, !delivery.send());
         delivery.next();
+    }
+
+    private synchronized void setPublishing(String address, boolean published) {
+        boolean changed = !disconnected.isEmpty() && (published ? publishing.add(address) : publishing.remove(address));
+        if (changed && isMixed(address)) {
+            update(address, mixed.get(address));
+        }
     }
 }

@@ -21,6 +21,7 @@ import io.vertx.core.spi.cluster.NodeInfo;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 /** Messages and HA verticles of a node whose connection is closed, as by a proxy, while its session is alive. */
 public abstract class ClosedConnections extends Scenario {
     private static final int MESSAGES = 20;
+    private static final int BURST = 400;
 
     private Vxcd server;
     private Proxy network;
@@ -101,7 +103,7 @@ public abstract class ClosedConnections extends Scenario {
         byte[] info = new JsonObject().put("host", address.host()).put("port", address.port()).toBuffer().getBytes();
         Wait.of(session.openSession(Wait.NEVER_MS, "far"));
         Wait.of(session.nodes().join("far", info));
-        for (String each : new String[] {"alone", "unused", "shared"}) {
+        for (String each : new String[] {"alone", "unused", "shared", "mixed"}) {
             Wait.of(session.registrations().add(each, new Registration("far", 1, new byte[0])));
         }
         List<String> alone = consume(far, "alone");
@@ -114,13 +116,12 @@ public abstract class ClosedConnections extends Scenario {
         network.cutLoudly();
         awaitMark("far", ' ');
         for (int i = 0; i < MESSAGES; i++) {
-            near.vertx.eventBus().send("alone", "sent").send("unused", "sent").send("shared", "sent")
-                    .publish("shared", "published");
+            near.vertx.eventBus().send("alone", "sent").send("unused", "sent").send("shared", "sent");
         }
-        Wait.until("all have arrived", () -> alone.size() + unused.size() + sharedFar.size() + sharedNear.size()
-                == 3 + 5 * MESSAGES);
-        assertEquals(MESSAGES, Collections.frequency(sharedNear, "sent"));
-        assertEquals(MESSAGES, Collections.frequency(sharedFar, "published"));
+        Wait.until("all have arrived", () -> alone.size() + unused.size() + sharedNear.size() == 2 + 3 * MESSAGES);
+        assertEquals(Collections.singletonList("before"), sharedFar);
+
+        assertMixedMessagesArrive(far);
 
         network.heal();
         Wait.of(session.nodes().setInfo(info));
@@ -128,6 +129,33 @@ public abstract class ClosedConnections extends Scenario {
             near.vertx.eventBus().send("shared", "again");
             return sharedFar.contains("again");
         });
+    }
+
+    private void assertMixedMessagesArrive(Node far) {
+        AtomicInteger published = new AtomicInteger();
+        AtomicInteger sentFar = new AtomicInteger();
+        AtomicInteger sentNear = new AtomicInteger();
+        far.<Boolean>consume("mixed", message -> (message.body() ? published : sentFar).incrementAndGet());
+        near.<Boolean>consume("mixed", message -> sentNear.addAndGet(message.body() ? 0 : 1));
+        near.vertx.eventBus().publish("mixed", true);
+        Wait.until("the address is cached", () -> published.get() == 1);
+        for (int round = 1; round <= MESSAGES; round++) { // each stays below the consumers' buffers
+            Wait.of(CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> repeat(() -> near.vertx.eventBus().publish("mixed", true))),
+                    CompletableFuture.runAsync(() -> repeat(() -> near.vertx.eventBus().send("mixed", false)))));
+            int expected = round * BURST;
+            Wait.until("none is lost",
+                    () -> published.get() == 1 + expected && sentFar.get() + sentNear.get() == expected);
+        }
+        if (!System.getProperty("vertxVersion").matches("(4[.]5|5[.]0)[.]0")) {
+            assertEquals(0, sentFar.get());
+        }
+    }
+
+    private static void repeat(Runnable task) {
+        for (int i = 0; i < BURST; i++) {
+            task.run();
+        }
     }
 
     @Test
