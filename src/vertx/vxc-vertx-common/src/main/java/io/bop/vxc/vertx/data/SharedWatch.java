@@ -26,8 +26,8 @@ import java.util.function.Supplier;
  * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
  * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler(Handler)}. Thread-safe.
  *
- * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle,
- * or of a stopped HA verticle, then continues on a new context with the same threading model.
+ * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle
+ * then continues on a new context with the same threading model.
  */
 public class SharedWatch {
     /**
@@ -110,9 +110,8 @@ public class SharedWatch {
         }
         cancelOnClose(node.runOnReload(this::release));
         if (outlives) {
-            onUndeploy(caller, () -> outlive(caller, !caller.isEventLoopContext()));
-            // The context of a verticle that the manager has stopped can no longer acquire locks.
-            cancelOnClose(node.bequeath(caller, key, this, () -> outlive(caller, true)));
+            onUndeploy(caller, () -> outlive(caller));
+            cancelOnClose(node.bequeath(caller, key, this, () -> closeIfInSingleton(caller)));
         } else {
             onUndeploy(caller, this::release);
         }
@@ -148,25 +147,28 @@ public class SharedWatch {
         cancel.run();
     }
 
-    /**
-     * The verticle has been undeployed.
-     *
-     * @param move whether the handler needs a new context. After an undeployment, Vert.x closes a named worker pool and
-     *     no longer resumes virtual threads
-     */
-    private void outlive(Context undeployed, boolean move) {
-        if (node.isInSingleton(undeployed)) {
+    /** A verticle that was still starting can turn out to be part of one only after its undeployment. */
+    private boolean closeIfInSingleton(Context undeployed) {
+        boolean inSingleton = node.isInSingleton(undeployed);
+        if (inSingleton) {
             release();
+        }
+        return inSingleton;
+    }
+
+    /** After an undeployment, Vert.x closes a named worker pool and no longer resumes virtual threads. */
+    private void outlive(Context undeployed) {
+        if (closeIfInSingleton(undeployed)) {
             return;
         }
         Context detached = node.detach(undeployed);
         onUndeploy(detached, this::release); // when Vert.x closes
-        synchronized (this) {
-            if (move && context == undeployed && successor == null) {
+        if (!undeployed.isEventLoopContext()) {
+            synchronized (this) {
                 successor = detached;
             }
+            switchContext();
         }
-        switchContext();
     }
 
     // ---- interruptions ----

@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.impl;
 
 import io.vertx.core.Context;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -20,6 +21,7 @@ public final class Owner {
     // The following are guarded by this.
     private final List<String> lineage = new ArrayList<>(); // its id, then those of the known ancestors
     private final Set<Runnable> releases = new LinkedHashSet<>();
+    private final Set<Object> canceled = new HashSet<>();
     private Deployment top; // the last one of the lineage
     private boolean settled; // the lineage is complete, or can no longer grow
     private Long singletonSession; // null: not known to be part of a singleton
@@ -160,6 +162,15 @@ public final class Owner {
 
     public synchronized boolean isReleased() {
         return released;
+    }
+
+    /** Records a call that the release has failed, because the verticle may retry it although it has stopped. */
+    public synchronized void canceled(Object call) {
+        canceled.add(call);
+    }
+
+    public synchronized boolean wasCanceled(Object call) {
+        return canceled.contains(call);
     }
 
     // ---- what outlives an HA verticle ----

@@ -68,7 +68,8 @@ final class HolderSessions {
     }
 
     private static Holder with(Holder previous, long session, HeldLock lock) {
-        Holder holder = previous != null && previous.session == session ? previous : new Holder(session);
+        Holder holder = previous != null && previous.session == session && previous.revokedUntilNs == null
+                ? previous : new Holder(session);
         holder.locks.add(lock);
         return holder;
     }

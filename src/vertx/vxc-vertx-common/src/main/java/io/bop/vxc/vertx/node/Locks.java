@@ -39,12 +39,18 @@ final class Locks {
         Thread thread = Vertx.currentContext() == null ? Thread.currentThread() : null;
         Owner owner = node.owners.of(context);
         CompletableFuture<Lock> result = new CompletableFuture<>();
-        if (owner != null && owner.isReleased()) { // not at once, because the caller may retry without a pause
+        if (owner != null && owner.wasCanceled(name)) { // not at once, because a retry may have no pause
             Threads.after(Sessions.RETRY_MS, () -> result.completeExceptionally(ownerStopped(name)));
             return result;
         }
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        Runnable disown = owner == null ? () -> { } : owner.onRelease(() -> stopped.complete(null));
+        // A stopped verticle owns nothing new: its context may serve other code, through a future that it has cached.
+        Runnable disown = owner == null || owner.isReleased() ? () -> { } : owner.onRelease(() -> {
+            if (!result.isDone()) {
+                owner.canceled(name);
+            }
+            stopped.complete(null);
+        });
         Stages.whenDone(acquire(name, waitMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, stopped, node.order.ofHolder()),
                 (granted, failure) -> {
                     if (failure != null || !granted.isPresent()) {
@@ -57,7 +63,8 @@ final class Locks {
                     Runnable unbind = node.holders.acquired(context, thread, held);
                     Stages.then(stopped, () -> {
                         result.completeExceptionally(ownerStopped(name));
-                        revoke(held, context);
+                        node.holders.revoked(context);
+                        release(held); // not a loss, whose handler could acquire it again
                     });
                     result.complete(new FencedLock(node, held, context, this::release, () -> {
                         unbind.run();
@@ -70,12 +77,6 @@ final class Locks {
     private static VxcException ownerStopped(String name) {
         return VxcException.failed(VxcError.ECANCELED,
                 "cannot acquire lock " + name + ": the cluster manager has stopped the calling verticle");
-    }
-
-    private void revoke(HeldLock lock, Context holder) {
-        node.holders.revoked(holder);
-        release(lock);
-        lock.lost().toCompletableFuture().complete("the cluster manager has stopped the verticle that held it");
     }
 
     /**

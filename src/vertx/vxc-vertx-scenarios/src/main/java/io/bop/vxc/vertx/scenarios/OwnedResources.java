@@ -1,7 +1,7 @@
 package io.bop.vxc.vertx.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Vxcd;
@@ -142,7 +142,7 @@ public abstract class OwnedResources extends Scenario {
     }
 
     @Test
-    void aStoppedVerticleNeitherWaitsNorAcquiresNorWrites() {
+    void aStoppedVerticleNeitherWaitsNorRetriesNorWrites() {
         of(node.locking("taken", 0));
         Candidate candidate = of(singleton("root"));
         Scripted former = Scripted.awaitNext("root", null);
@@ -154,11 +154,23 @@ public abstract class OwnedResources extends Scenario {
 
         failure(waiting, 0, "ECANCELED", "has stopped the calling verticle");
         Wait.until("it has left the queue", () -> holdersAndWaiters("taken") == 1);
-        failure(former.call(() -> former.lock("free")), 0, "ECANCELED");
+        failure(former.call(() -> former.lock("taken")), 0, "ECANCELED");
         failure(former.call(() -> node.adding("count")), 0, "ESESSION");
-        assertTrue(of(held.lost()).contains("stopped"));
+        assertFalse(held.isHeld());
         assertEquals(1, of(former.call(() -> node.adding("count"))));
-        awaitFree("held", "free");
+        awaitFree("held");
+    }
+
+    @Test
+    void aFutureThatAStoppedVerticleHasCachedStillServesOthers() {
+        Candidate candidate = of(singleton("root"));
+        Scripted former = Scripted.awaitNext("root", null);
+        Future<FencedLock> cached = former.call(() -> former.lock("lock"));
+        of(cached);
+        of(candidate.close());
+
+        of(cached.compose(old -> former.lock("lock")).compose(lock -> node.adding("count")));
+        assertHeld("lock");
     }
 
     @Test
