@@ -182,10 +182,12 @@ public final class Owner {
      */
     public Runnable bequeath(Object key, Object thing, Runnable stopped) {
         CompletableFuture<Void> withdrawn = new CompletableFuture<>();
+        Bequests.Bequest bequest = deployment == null ? null : new Bequests.Bequest(key, thing, deployment);
         withdrawn.thenRun(onRelease(() -> {
             stopped.run();
-            if (deployment != null) {
-                withdrawn.thenRun(owners.bequests.add(key, deployment, thing));
+            if (bequest != null) {
+                owners.bequests.add(bequest);
+                withdrawn.thenRun(() -> owners.bequests.remove(bequest));
             }
         }));
         return () -> withdrawn.complete(null);
@@ -194,7 +196,7 @@ public final class Owner {
     /** Takes what a stopped copy of this verticle has left under an equal key, or returns {@code null}. */
     public Object inherit(Object key) {
         return deployment == null || !owners.bequests.contains(key) || !isPartOfHa() ? null
-                : owners.bequests.take(key, deployment);
+                : owners.bequests.take(new Bequests.Bequest(key, null, deployment));
     }
 
     private boolean isPartOfHa() {

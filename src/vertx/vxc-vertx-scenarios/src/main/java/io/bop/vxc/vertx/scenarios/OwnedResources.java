@@ -254,12 +254,16 @@ public abstract class OwnedResources extends Scenario {
     @Test
     void aWatchThatTheRestartedCopyDoesNotOpenContinues() {
         AtomicBoolean first = new AtomicBoolean(true);
-        Scripted.STARTS.put("root", self -> !first.getAndSet(false) ? watch("own")
-                : Future.all(map.watch(change -> changes.add("cache" + change.value())), watch("own")));
+        Scripted.STARTS.put("root", self -> {
+            Future<?> before = first.get() ? watch("cache") : Future.succeededFuture();
+            Future<?> own = watch(first.get() ? "former" : "own");
+            Future<?> after = first.getAndSet(false) ? watch("cache") : Future.succeededFuture();
+            return Future.all(before, own, after);
+        });
         Scripted.STARTS.put("unrelated", self -> watch("unrelated"));
         deployHa(Scripted.options("root")).run();
         of(Scripted.deploy(node.vertx, "unrelated"));
-        assertHandled(1, "cache", "own", "unrelated");
+        assertHandled(1, "cache", "cache", "own", "unrelated");
     }
 
     @Test
