@@ -39,6 +39,11 @@ class VertxDeployments implements Deployments {
     }
 
     @Override
+    public boolean isInUndeployCall() {
+        return true; // an orphan never counts as started
+    }
+
+    @Override
     public Context unwrap(Context context) {
         return ((ContextInternal) context).unwrap();
     }

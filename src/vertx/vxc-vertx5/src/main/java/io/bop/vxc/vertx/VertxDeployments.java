@@ -12,6 +12,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.deployment.DeploymentContext;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -36,6 +37,13 @@ class VertxDeployments implements Deployments {
     @Override
     public List<Deployment> all() {
         return vertx.deploymentManager().deployments().stream().map(Adapter::new).collect(Collectors.toList());
+    }
+
+    @Override
+    public boolean isInUndeployCall() {
+        String manager = vertx.deploymentManager().getClass().getName();
+        return Arrays.stream(new Throwable().getStackTrace())
+                .anyMatch(call -> call.getClassName().equals(manager) && call.getMethodName().equals("undeploy"));
     }
 
     @Override

@@ -147,7 +147,7 @@ public class SharedWatch {
         cancel.run();
     }
 
-    /** A verticle that was still starting can turn out to be part of one only after its undeployment. */
+    /** A verticle that has failed to start can turn out to be part of one only after its undeployment. */
     private boolean closeIfInSingleton(Context undeployed) {
         boolean inSingleton = node.isInSingleton(undeployed);
         if (inSingleton) {

@@ -15,6 +15,9 @@ public interface Deployments {
     /** Returns the deployments that have started and have not finished stopping. */
     List<Deployment> all();
 
+    /** Whether this thread is undeploying a {@linkplain #all started} verticle on request, and not as an orphan. */
+    boolean isInUndeployCall();
+
     /** Returns the context of which this one is a duplicate, such as that of a request, or otherwise itself. */
     Context unwrap(Context context);
 

@@ -96,13 +96,28 @@ public final class Owner {
 
     /** @param by the context that has requested it, or {@code null} if that is unknown */
     private void undeploying(Context by) {
+        if (owners.isUnused()) {
+            return; // the search for ancestors takes time in proportion to all deployments
+        }
         Deployment starting;
         synchronized (this) {
             boolean started = climb();
             settled = true;
             // The outermost stop ends last.
             lineage.stream().map(owners::stopOf).filter(Objects::nonNull).forEach(each -> stop = each);
-            if (started || stop != null || by == null) {
+            if (stop != null || by == null || top == null) {
+                return;
+            }
+            if (!top.isChild() && top.id().equals(by.deploymentID())) {
+                // Vert.x undeploys an orphan: a verticle whose start completes after the undeployment of its parent. It
+                // never links the two, so an orphan is treated like part of a stopped singleton.
+                if (owners.hasStoppedAny() && (!started || !owners.deployments.isInUndeployCall())) {
+                    singletonSession = 0L;
+                    stop = CompletableFuture.completedFuture(null);
+                }
+                return;
+            }
+            if (started) {
                 return;
             }
             starting = top;

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -21,11 +21,14 @@ public final class Owners {
     final Deployments deployments;
     final BooleanSupplier haIsStarting;
     final Bequests bequests = new Bequests();
-    private final Consumer<Runnable> later;
+    private final BooleanSupplier haIsEnabled;
+    private final BiConsumer<Long, Runnable> timer;
+    private final long lateMs;
     // The following are indexed by deployment id. They include the descendants once the manager's stop has begun,
     // because Vert.x then unlinks them.
     private final Map<String, Singleton> singletons = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> stops = new ConcurrentHashMap<>();
+    private volatile boolean stoppedAny;
 
     private static final class Singleton {
         final Deployment root;
@@ -39,13 +42,17 @@ public final class Owners {
 
     /**
      * @param haIsStarting whether a restart or a failover is starting an HA verticle
-     * @param later runs a task once the late calls of a stopped verticle are no longer expected
+     * @param timer runs a task after so many milliseconds
+     * @param lateMs for how long a stopped verticle is expected to make calls
      */
-    public Owners(Vertx vertx, Deployments deployments, BooleanSupplier haIsStarting, Consumer<Runnable> later) {
+    public Owners(Vertx vertx, Deployments deployments, BooleanSupplier haIsEnabled, BooleanSupplier haIsStarting,
+            BiConsumer<Long, Runnable> timer, long lateMs) {
         this.vertx = vertx;
         this.deployments = deployments;
+        this.haIsEnabled = haIsEnabled;
         this.haIsStarting = haIsStarting;
-        this.later = later;
+        this.timer = timer;
+        this.lateMs = lateMs;
     }
 
     /** Returns {@code null} if the context is {@code null}, or has no verticle of this Vert.x instance. */
@@ -74,7 +81,8 @@ public final class Owners {
         String id = context.deploymentID();
         singletons.put(id, new Singleton(deployments.of(context), session));
         deployments.onUndeploy(context, () -> {
-            later.accept(() -> singletons.remove(id));
+            stoppedAny = true;
+            timer.accept(lateMs, () -> singletons.remove(id));
             return CompletableFuture.completedFuture(null);
         });
     }
@@ -86,6 +94,7 @@ public final class Owners {
      */
     public Runnable stopping(String id) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
+        stoppedAny = true;
         List<Deployment> rest = deployments.all();
         List<Deployment> tree = rest.stream().filter(each -> each.id().equals(id)).collect(Collectors.toList());
         rest.removeIf(each -> !each.isChild());
@@ -104,11 +113,21 @@ public final class Owners {
         List<String> ids = tree.stream().map(Deployment::id).collect(Collectors.toList());
         return () -> {
             stopped.complete(null);
-            later.accept(() -> ids.forEach(each -> {
+            timer.accept(lateMs, () -> ids.forEach(each -> {
                 stops.remove(each);
                 singletons.remove(each);
             }));
         };
+    }
+
+    /** Whether no verticle can be part of a singleton or an HA verticle. */
+    boolean isUnused() {
+        return singletons.isEmpty() && !stoppedAny && !haIsEnabled.getAsBoolean();
+    }
+
+    /** Whether a singleton or HA verticle has ever stopped here, and so can have left an orphan. */
+    boolean hasStoppedAny() {
+        return stoppedAny;
     }
 
     /** Returns {@code null} if the manager is not stopping the deployment, and has not just stopped it. */

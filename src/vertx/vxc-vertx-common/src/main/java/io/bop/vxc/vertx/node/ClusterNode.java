@@ -117,7 +117,7 @@ public final class ClusterNode {
         directory = new NodeDirectory(this::registry, sessions, members, outage, session::membersChanged);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
         ha = new HighAvailability(this, threads.create("ha"), host.quorumSize());
-        owners = new Owners(vertx, deployments, ha::isStarting, task -> dispatchAfter(config.timeoutMs(), task));
+        owners = new Owners(vertx, deployments, ha::isEnabled, ha::isStarting, this::dispatchAfter, config.timeoutMs());
         undeployment = new Undeployment(vertx, deployments, owners);
         locks = new Locks(this);
         elections = new Elections(this);

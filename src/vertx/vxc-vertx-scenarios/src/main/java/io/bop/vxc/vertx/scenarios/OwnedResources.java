@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -198,6 +199,31 @@ public abstract class OwnedResources extends Scenario {
         failures.set(1);
         restart.run();
         assertEquals(-1, failures.get());
+    }
+
+    @Test
+    void aChildThatFinishesStartingAfterTheStopKeepsNothing() {
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        closing(() -> gate.complete(null));
+        Function<Scripted, Future<?>> open = self -> self.lock(script(self)).compose(lock -> watch(""));
+        Scripted.STARTS.put("root", self -> Future.succeededFuture(self.child("late")));
+        Scripted.STARTS.put("late", self -> self.child("grandchild")
+                .compose(id -> Future.fromCompletionStage(gate, Vertx.currentContext()))
+                .compose(none -> open.apply(self)));
+        Scripted.STARTS.put("grandchild", open);
+        Scripted.STARTS.put("unrelated", open);
+        Candidate candidate = of(singleton("root"));
+        Scripted.awaitNext("grandchild", null);
+        of(candidate.close());
+        String id = of(Scripted.deploy(node.vertx, "unrelated"));
+        of(Scripted.awaitNext("unrelated", null).call(() -> node.vertx.undeploy(id))); // it only resembles an orphan
+
+        gate.complete(null);
+
+        Wait.until("their watches are closed", () -> watches.stream().map(SharedWatch::isClosed)
+                .collect(Collectors.toList()).equals(Arrays.asList(true, false, true)));
+        awaitFree("late", "grandchild");
+        assertHeld("unrelated");
     }
 
     @Test
