@@ -178,6 +178,7 @@ struct vxc_session_view {
     bool legacy;
     struct vxc_slice secret;  /* 16 bytes, borrowed until the next apply */
     struct vxc_slice node_id; /* of its node entry; size 0 = none */
+    uint64_t node_namespace;  /* of that entry; the connection may have changed its namespace */
     struct vxc_slice user;    /* who opened it; size 0 before state format 3 */
     uint64_t locks_held, locks_waiting, registrations, watches;
     uint64_t opened_index;

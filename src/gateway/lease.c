@@ -327,18 +327,21 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8
 }
 
 /* Appends the mark to the info of the session's node. That is an ordinary write, so members and
- * clients of every release can apply it. */
+ * clients of every release can apply it. It waits for the session's own writes, which may set the
+ * info. */
 static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char mark)
 {
-    struct vxc_command command = {.op = VXC_OP_NODE_GET, .namespace_id = lease->namespace_id};
+    struct vxc_command command = {.op = VXC_OP_NODE_GET};
     struct vxc_session_view view;
     struct vxc_result node = {0};
     struct vxc_buffer info = {0};
 
-    if (!vxc_gateway_has_state(g) || !vxc_fsm_can_read(g->options.fsm, false) ||
+    if (lease->unsettled.count > 0 || !vxc_gateway_has_state(g) ||
+        !vxc_fsm_can_read(g->options.fsm, false) ||
         vxc_fsm_session(g->options.fsm, lease->session, &view) != 0) {
         return;
     }
+    command.namespace_id = view.node_namespace;
     command.key = view.node_id;
     vxc_fsm_query(g->options.fsm, &command, &node);
     if (node.code != 0 || node.value.size == 0) {
@@ -346,7 +349,7 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
     } else if (vxc_buffer_append(&info, node.value.data, node.value.size) == 0 &&
                vxc_buffer_append(&info, &mark, 1) == 0) {
         command = (struct vxc_command){.op = VXC_OP_NODE_SET_INFO,
-                                       .namespace_id = lease->namespace_id,
+                                       .namespace_id = view.node_namespace,
                                        .session = lease->session,
                                        .value = vxc_buffer_slice(&info)};
         (void)propose(g, lease, &command, mark);
@@ -382,6 +385,9 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
     if (lease != NULL && r->caller != NULL) {
         vxc_check(lease->unsettled.count > 0);
         lease->unsettled.count--;
+        if (lease->unsettled.count == 0 && lease->closed_ms != 0) {
+            g->leases_due_ms = 0; /* a mark may have waited */
+        }
     } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
         on_survival(g, lease, r, result->code);
     } else if (r->caller == NULL && r->flags == VXC_COMMAND_SPARE_HOLDER) {

@@ -364,18 +364,24 @@ static void a_resume_follows_a_withdrawal_in_flight(void **state)
     client_close(&c);
 }
 
-/* Opens a holder whose node has the info "i". */
-static uint64_t open_node(struct world *w, struct client *c)
+static void join_node(struct world *w, struct client *c, const char *info)
 {
-    const uint64_t session = open_holder(w, c);
     struct vxc_message join = message_of(VXC_KIND_NODE_JOIN);
 
     join.node_join.node_id = vxc_slice_of_string("a");
-    join.node_join.info = vxc_slice_of_string("i");
+    join.node_join.info = vxc_slice_of_string(info);
     const uint32_t id = client_send(c, &join);
 
     world_commit(w);
     client_expect(c, id, VXC_KIND_MEMBERS_REPLY, &join);
+}
+
+/* Opens a holder whose node has the info "i". */
+static uint64_t open_node(struct world *w, struct client *c)
+{
+    const uint64_t session = open_holder(w, c);
+
+    join_node(w, c, "i");
     return session;
 }
 
@@ -428,6 +434,65 @@ static void a_resume_follows_a_mark_in_flight_and_prevents_the_next(void **state
     client_expect(&c, id, VXC_KIND_SESSION_REPLY, &m);
     expect_info_after(w, 2 * GRACE_MS, "i ");
     client_close(&c);
+}
+
+/* Unlike open_session(), it asks for no withdrawal, which would precede the mark in the log. */
+static void open_with_marks_only(struct world *w, struct client *c)
+{
+    struct vxc_message m = message_of(VXC_KIND_SESSION_OPEN);
+
+    m.session_open = (struct vxc_msg_session_open){.timeout_ms = TIMEOUT_MS, .mark_ms = MARK_MS};
+    const uint32_t id = client_send(c, &m);
+
+    world_commit(w);
+    client_expect(c, id, VXC_KIND_SESSION_REPLY, &m);
+}
+
+static void a_mark_keeps_an_info_that_was_in_flight_at_the_close(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message set = message_of(VXC_KIND_NODE_SET_INFO);
+    struct client c;
+
+    greet(w, &c, PARKING | SHARED_LOCKS);
+    open_with_marks_only(w, &c);
+    join_node(w, &c, "i");
+    set.node_set_info.info = vxc_slice_of_string("new");
+    (void)client_send(&c, &set);
+    client_close(&c);
+    pass(w, MARK_MS + 100);
+    world_commit(w);
+    expect_info_after(w, 100, "new ");
+}
+
+static void use_namespace(struct world *w, struct client *c, const char *name)
+{
+    struct vxc_message m = message_of(VXC_KIND_USE_NAMESPACE);
+
+    m.use_namespace.namespace_name = vxc_slice_of_string(name);
+    const uint32_t id = client_send(c, &m);
+
+    world_commit(w);
+    client_expect(c, id, VXC_KIND_DONE_REPLY, &m);
+}
+
+static void a_node_in_another_namespace_than_its_session_keeps_its_own_info(void **state)
+{
+    struct world *w = *state;
+    struct client namesake, c;
+
+    greet(w, &namesake, PARKING);
+    use_namespace(w, &namesake, "shop");
+    (void)client_open_session(&namesake);
+    join_node(w, &namesake, "other");
+    greet(w, &c, PARKING | SHARED_LOCKS);
+    use_namespace(w, &c, "shop");
+    open_with_marks_only(w, &c);
+    use_namespace(w, &c, "");
+    join_node(w, &c, "i");
+    client_close(&c);
+    expect_info_after(w, MARK_MS + 100, "i ");
+    client_close(&namesake);
 }
 
 static void a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry(void **state)
@@ -599,6 +664,8 @@ int main(void)
         TEST(a_resume_follows_a_withdrawal_in_flight),
         TEST(a_node_is_marked_after_the_close_and_after_the_grace_period),
         TEST(a_resume_follows_a_mark_in_flight_and_prevents_the_next),
+        TEST(a_mark_keeps_an_info_that_was_in_flight_at_the_close),
+        TEST(a_node_in_another_namespace_than_its_session_keeps_its_own_info),
         TEST(a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry),
         TEST(a_migration_is_announced_and_applies_to_open_sessions),
         TEST(a_stopping_node_starts_no_grace_period),
