@@ -26,7 +26,7 @@ struct client {
     struct ordered_session *ordered_session; /* the latest that it has opened */
 
     /* Set only by the leases workload. */
-    uint32_t timeout_ms, grace_ms;
+    uint32_t timeout_ms, grace_ms, mark_ms;
     uint32_t withdraw_ms; /* if set, its locks also outlast the grace period */
     int drift_per_mille;  /* of its clock */
     struct node *host;    /* whose machine it runs on; NULL = its own */

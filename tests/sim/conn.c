@@ -355,6 +355,7 @@ static void deliver(struct vxc_conn *conn)
 
             vxc_store_u32(fields, conn->client->withdraw_ms);
             fields[4] = conn->client->withdraw_ms != 0;
+            vxc_store_u32(fields + 5, conn->client->mark_ms);
         } else if (deltas_wanted(conn->client->number)) {
             deltas_ask(&frame, conn->in.data + conn->taken);
         }

@@ -296,6 +296,21 @@ bool history_is_spared(struct history *h, uint64_t session)
            view.registrations == 0;
 }
 
+struct vxc_slice history_node_info(struct history *h, uint64_t session)
+{
+    struct vxc_command query = {.op = VXC_OP_NODE_GET};
+    struct vxc_session_view view;
+    struct vxc_result result = {0};
+
+    if (vxc_fsm_format(h->fsm) >= VXC_FORMAT_SHARED_LOCKS &&
+        vxc_fsm_session(h->fsm, session, &view) == 0 && view.node_id.size > 0) {
+        query.namespace_id = view.node_namespace;
+        query.key = view.node_id;
+        vxc_fsm_query(h->fsm, &query, &result);
+    }
+    return result.value;
+}
+
 uint64_t history_lock_token(struct history *h, uint64_t session, const char *name)
 {
     struct vxc_command query = {
@@ -379,6 +394,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     ask_model(h, c, result);
     h->world->counts.withdrawals +=
         c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_WITHDRAW;
+    h->world->counts.node_marks += c->op == VXC_OP_NODE_SET_INFO && result->code == 0;
     h->world->counts.spared_holders +=
         c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_SPARE_HOLDER && !result->found;
     h->world->counts.recalled_acquires +=

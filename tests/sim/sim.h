@@ -247,6 +247,7 @@ struct sim_counts {
     X(slow_clients, "slow_clients")                                                                \
     X(client_kills, "client_kills")                                                                \
     X(withdrawals, "withdrawals")                                                                  \
+    X(node_marks, "node_marks")                                                                    \
     X(spared_holders, "spared_holders")                                                            \
     X(recalled_acquires, "recalled_acquires")                                                      \
     X(parked, "parked")                                                                            \

@@ -71,6 +71,13 @@ static struct request *sender_of(const struct world *world, const struct vxc_com
     return request_find(world, c->op == VXC_OP_LOCK_ACQUIRE ? (uint32_t)c->b : c->sequence);
 }
 
+/* The primary's own write, which repeats the info of an earlier request (mark_ms). */
+static bool is_mark(const struct vxc_command *c)
+{
+    return c->op == VXC_OP_NODE_SET_INFO && c->sequence == 0 && c->value.size > 0 &&
+           (c->value.data[c->value.size - 1] == ' ' || c->value.data[c->value.size - 1] == '\t');
+}
+
 /* A write needs its permission at its exact position in the log. */
 static void check_write(struct world *world, uint64_t index, const struct request *r,
                         const struct vxc_command *c)
@@ -214,7 +221,13 @@ void access_on_result(struct world *world, uint64_t index, const struct vxc_comm
         world->counts.retries += result->replayed;
         return;
     }
-    if (r != NULL) {
+    if (r != NULL && is_mark(c)) {
+        if (r->applied_space != space_changed(access, c)) {
+            sim_violation(
+                world, "access: the mark at index %" PRIu64 " copies the info of another namespace",
+                index);
+        }
+    } else if (r != NULL) {
         r->applied_index = index;
         r->applied_space = space_changed(access, c);
         r->applied_session = c->session;

@@ -23,6 +23,7 @@ struct leases {
     struct protection {
         uint64_t session;     /* that must survive this episode; 0 = none */
         unsigned peer_closes; /* of the client, when the episode began */
+        size_t info_size;     /* of its node then, which every mark increases */
     } protections[SIM_CLIENTS_MAX];
     uint64_t fault_ms;
 };
@@ -35,13 +36,14 @@ static uint64_t draw_rate(struct world *world)
 void leases_create(struct world *world)
 {
     static const struct {
-        uint32_t timeout_ms, grace_ms, withdraw_ms;
+        uint32_t timeout_ms, grace_ms, withdraw_ms, mark_ms;
     } settings[] = {
-        {VXC_SESSION_TIMEOUT_MS_DEFAULT, VXC_CLIENT_CLOSE_GRACE_MS, 0},
-        {10000, 500, 500},  /* Vert.x */
-        {10000, 3000, 500}, /* with HA */
-        {10000, 0, 0},
-        {60000, VXC_CLIENT_CLOSE_GRACE_MS, 0}, /* outlasts TCP keepalive */
+        {VXC_SESSION_TIMEOUT_MS_DEFAULT, VXC_CLIENT_CLOSE_GRACE_MS, 0, 0},
+        {10000, 500, 500, 0},     /* Vert.x */
+        {10000, 3000, 3000, 500}, /* with HA */
+        {10000, 3000, 500, 0},    /* with HA, in 0.4.0 */
+        {10000, 0, 0, 0},
+        {60000, VXC_CLIENT_CLOSE_GRACE_MS, 0, 0}, /* outlasts TCP keepalive */
     };
 
     world->leases = sim_must(calloc(1, sizeof *world->leases));
@@ -57,6 +59,7 @@ void leases_create(struct world *world)
         client->timeout_ms = settings[which].timeout_ms;
         client->grace_ms = settings[which].grace_ms;
         client->withdraw_ms = settings[which].withdraw_ms;
+        client->mark_ms = settings[which].mark_ms;
         client->drift_per_mille = (int)draw_rate(world) - 1000;
         if (sim_chance(&world->clients, 500)) {
             client->host = &world->nodes[sim_between(&world->clients, 1, world->options.nodes)];
@@ -71,6 +74,11 @@ void leases_create(struct world *world)
 static bool is_live(const struct world *world, uint64_t session)
 {
     return history_has_session(witness_current(world->witness), session);
+}
+
+static struct vxc_slice node_info(const struct world *world, uint64_t session)
+{
+    return history_node_info(witness_current(world->witness), session);
 }
 
 /* It has heard from its server since the fault, and its lease is as fresh as pings keep it. */
@@ -156,8 +164,13 @@ static void end_protection(struct client *client)
                       client->number, client->timeout_ms, client->grace_ms, protection->session,
                       world->leases->fault_ms);
     }
+    if (protection->info_size != 0 && protection->peer_closes == client->peer_closes &&
+        protection->info_size != node_info(world, protection->session).size) {
+        sim_violation(world, "needless mark: the node of client %u, in a fault of %" PRIu64 " ms",
+                      client->number, world->leases->fault_ms);
+    }
     world->counts.survivals += protection->session != 0;
-    protection->session = 0;
+    *protection = (struct protection){0};
 }
 
 static void run_tolerated_fault(struct world *world)
@@ -169,8 +182,10 @@ static void run_tolerated_fault(struct world *world)
         const struct client *client = &world->clients_of[i];
 
         if (leases->fault_ms < client->timeout_ms / 2) {
+            const uint64_t session = vxc_core_session(client->core, NULL);
+
             leases->protections[i] =
-                (struct protection){vxc_core_session(client->core, NULL), client->peer_closes};
+                (struct protection){session, client->peer_closes, node_info(world, session).size};
         }
     }
     leases_inject_tolerated(world, leases->fault_ms * SIM_MS);
@@ -196,18 +211,39 @@ static void run_overlapping_faults(struct world *world)
     sim_run_for(world, left_ms);
 }
 
+/* The node of a killed client must have gained exactly these marks, unless the restarted client has
+ * taken the node over. */
+static void expect_marks(const struct client *client, uint64_t session, size_t info_size,
+                         const char *marks)
+{
+    const struct vxc_slice info = node_info(client->world, session);
+
+    if (client->mark_ms != 0 && info_size != 0 && info.size != 0 &&
+        (info.size < info_size ||
+         !vxc_slice_equal(vxc_slice(info.data + info_size, info.size - info_size),
+                          vxc_slice_of_string(marks)))) {
+        sim_violation(client->world, "missing mark: the node of killed client %u must have %zu",
+                      client->number, vxc_slice_of_string(marks).size);
+    }
+}
+
 static void run_client_kill(struct world *world)
 {
     struct client *client = &world->clients_of[sim_draw(&world->faults, world->client_count)];
     const uint64_t session = vxc_core_session(client->core, NULL);
+    const size_t info_size = node_info(world, session).size;
+    const uint32_t marked_ms = client->mark_ms + KILL_MARGIN_MS;
     uint32_t limit_ms =
         (client->grace_ms != 0 ? client->grace_ms : client->timeout_ms) + KILL_MARGIN_MS;
 
     world->counts.client_kills++;
     sim_trace(world, SIM_TRACE_KILL, client->number, session, 0, 0);
     client_restart(client);
-    sim_run_for(world, limit_ms);
+    sim_run_for(world, marked_ms);
+    expect_marks(client, session, info_size, " ");
+    sim_run_for(world, limit_ms - marked_ms);
     if (client->withdraw_ms != 0 && history_is_spared(witness_current(world->witness), session)) {
+        expect_marks(client, session, info_size, " \t");
         sim_run_for(world, client->timeout_ms - client->grace_ms);
         limit_ms = client->timeout_ms + KILL_MARGIN_MS;
     }
