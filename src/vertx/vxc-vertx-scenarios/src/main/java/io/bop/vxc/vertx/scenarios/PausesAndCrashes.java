@@ -25,7 +25,7 @@ public abstract class PausesAndCrashes extends Scenario {
 
     private static JsonObject documented() {
         List<String> page = Project.lines("docs/developers/migration.md");
-        List<String> section = page.subList(page.indexOf("### Pauses and crashes"), page.size());
+        List<String> section = page.subList(page.indexOf("## Pauses and crashes"), page.size());
         return new JsonObject(section.get(section.indexOf("```json") + 1));
     }
 
