@@ -47,7 +47,8 @@
     <japicmp.version>0.26.1</japicmp.version>
     <junit4.version>4.13.2</junit4.version>
     <vertx4.version>4.5.38</vertx4.version>
-    <vertx5.version>5.2.5</vertx5.version>
+    <vertx5.version>5.2.3</vertx5.version> <!-- the newest release that includes Vert.x Web and its auth providers -->
+    <vertx5.core.version>5.2.5</vertx5.core.version> <!-- the newest core, which the embedded artifact bundles -->
     <!-- The same jars are tested with the oldest supported releases, and with the minor version in between. -->
     <vertx4.oldest.version>4.5.0</vertx4.oldest.version>
     <vertx5.oldest.version>5.0.0</vertx5.oldest.version>
@@ -58,8 +59,6 @@
     <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
     <vertx4.health.version>4.5.36</vertx4.health.version>
     <vertx4.oauth2.version>4.5.36</vertx4.oauth2.version>
-    <vertx5.oauth2.version>5.2.3</vertx5.oauth2.version>
-    <vertx5.web.version>5.2.3</vertx5.web.version>
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.10</vertx5.discovery.version>
     <micrometer.version>1.17.0</micrometer.version>

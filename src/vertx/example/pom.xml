@@ -22,7 +22,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-health-check</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
     </dependency>
     <dependency>
       <groupId>io.bop</groupId>
@@ -128,7 +128,7 @@
         <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-core</artifactId>
-          <version>${vertx5.version}</version>
+          <version>${vertx5.core.version}</version>
         </dependency>
       </dependencies>
     </profile>

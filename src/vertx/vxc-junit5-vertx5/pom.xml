@@ -39,7 +39,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-junit5</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

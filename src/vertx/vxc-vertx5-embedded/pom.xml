@@ -33,7 +33,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
     </dependency>
   </dependencies>
 
@@ -67,7 +67,7 @@
     "dependencies": [
       {"group": "io.bop", "module": "vxc-vertx5", "version": {"requires": "${project.version}"}},
       {"group": "io.bop", "module": "vxc-node", "version": {"requires": "${project.version}"}},
-      {"group": "io.vertx", "module": "vertx-core", "version": {"prefers": "${vertx5.version}"}}
+      {"group": "io.vertx", "module": "vertx-core", "version": {"prefers": "${vertx5.core.version}"}}
     ]
   }]
 }</echo>

@@ -23,7 +23,7 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-dependencies</artifactId>
-        <version>${vertx5.version}</version>
+        <version>${vertx5.core.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -31,12 +31,12 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-eventbus-bridge-common</artifactId>
-        <version>${vertx5.web.version}</version>
+        <version>${vertx5.version}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-bridge-common</artifactId>
-        <version>${vertx5.web.version}</version>
+        <version>${vertx5.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -49,13 +49,13 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-health-check</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -71,7 +71,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-auth-oauth2</artifactId>
-      <version>${vertx5.oauth2.version}</version>
+      <version>${vertx5.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Vert.x's own suites; FaultToleranceTest's JVMs take the first manager of the classpath, and the tests' jar has
@@ -79,33 +79,33 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <classifier>tests</classifier>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${vertx5.web.version}</version>
+      <version>${vertx5.version}</version>
       <scope>provided</scope> <!-- the Javadoc includes BopSessionStore -->
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${vertx5.web.version}</version>
+      <version>${vertx5.version}</version>
       <classifier>tests</classifier>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web-client</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-junit5</artifactId>
-      <version>${vertx5.version}</version>
+      <version>${vertx5.core.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -173,7 +173,7 @@
             <io.netty.leakDetectionLevel>PARANOID</io.netty.leakDetectionLevel>
             <java.net.preferIPv4Stack>true</java.net.preferIPv4Stack>
             <buildDirectory>${project.build.directory}</buildDirectory>
-            <vertxVersion>${vertx5.version}</vertxVersion>
+            <vertxVersion>${vertx5.core.version}</vertxVersion>
           </systemPropertyVariables>
         </configuration>
       </plugin>
