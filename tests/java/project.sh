@@ -15,6 +15,11 @@ property() {
     sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "$project/pom.xml"
 }
 
+# core_version 4|5: the release of vertx-core that the manager is built against.
+core_version() {
+    property "vertx$1.core.version" | grep . || property "vertx$1.version"
+}
+
 # maven ARGUMENT...: the lock serializes downloads into the local repository, which Maven 3.8 does not protect.
 maven() {
     mkdir -p "$project/target"
