@@ -22,6 +22,8 @@ final class WebHistory {
     private static final int SLOW_PUT_MS = 600;
     /** The model's name for the CSRF token, which every POST reads and replaces. */
     private static final String TOKEN = "token";
+    /** The model's name for the URL that a private page stores before the login, and that the login removes. */
+    private static final String RETURN_URL = "url";
 
     enum Effect { NONE, FIRST_VISIT, NEW_ID, LOGOUT }
 
@@ -199,8 +201,21 @@ final class WebHistory {
                 values.compute(TOKEN, (key, old) -> post ? request.value : old);
             }
         }
+        trackReturnUrl(request, round);
         if (request.effect.compareTo(round.effect) > 0) {
             round.effect = request.effect;
+        }
+    }
+
+    /** Only the application's own login reports the conflict; the handlers respond without a flush. */
+    private void trackReturnUrl(Request request, Round round) {
+        String seen = request.snapshot.get(RETURN_URL);
+        String stored = values.get(RETURN_URL);
+        if (request.path.endsWith("/read") && round.effect == Effect.NONE && Objects.equals(seen, stored)) {
+            values.put(RETURN_URL, "u" + serial++);
+        } else if (request.path.endsWith("own-login") && seen != null) {
+            request.conflicts = stored != null && !seen.equals(stored);
+            values.put(RETURN_URL, request.conflicts ? stored : null);
         }
     }
 
