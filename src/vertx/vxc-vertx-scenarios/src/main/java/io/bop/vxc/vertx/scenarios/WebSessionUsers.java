@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.auth.authorization.RoleBasedAuthorization;
 import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.Session;
 import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -113,6 +114,20 @@ public abstract class WebSessionUsers extends WebSessionScenario {
         of(flush(begin(id), cache("admin")));
         assertConflict(race(revoke, CART), "changed");
         assertConflict(race(RENAME, CART), "changed");
+    }
+
+    @Test
+    void theUnusedIdOfADoubleClickDoesNotCostTheNextDoubleClickAValue() {
+        Session used = load(id);
+        Session unused = load(id);
+        of(regenerate(used));
+        of(regenerate(unused));
+        save(load(used.id()).put("cart", 1));
+        Session first = load(used.id());
+        Session second = load(used.id());
+        of(regenerate(first));
+        of(regenerate(second));
+        assertEquals(asList(1, 1), asList(value(first.id(), "cart"), value(second.id(), "cart")));
     }
 
     @Test

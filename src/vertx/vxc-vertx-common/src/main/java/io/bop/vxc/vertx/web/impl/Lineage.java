@@ -38,6 +38,8 @@ final class Lineage {
     private static final class Descendants {
         final Set<String> visited = new HashSet<>();
         final List<SessionEntry> live = new ArrayList<>();
+        /** Whether their siblings count too. The values of those are unrelated to the id. */
+        boolean withSiblings;
         FormerId root;
         /** Whether one is announced, but not stored yet. */
         boolean pending;
@@ -60,7 +62,7 @@ final class Lineage {
 
     /** Returns whether nothing was left to delete. A session that it deletes may just have got another successor. */
     private Future<Boolean> sweep(String id, String except, Predicate<SessionEntry> selected) {
-        return descendants(id, except).compose(found -> {
+        return descendants(id, except, true).compose(found -> {
             List<Future<Void>> deletions = found.live.stream().filter(selected).map(entry -> delete(entry.id))
                     .collect(Collectors.toList());
             return Future.all(deletions).map(deletions.isEmpty() && !found.pending);
@@ -69,7 +71,8 @@ final class Lineage {
 
     /** Removes an entry in favor of a new id. Returns its last version, or null if it was already gone. */
     Future<SessionEntry> retire(SessionEntry known, String successor) {
-        return announce(known, successor).compose(record -> map.remove(known.id).compose(bytes -> {
+        Future<FormerId> announced = modify(known.id, record -> record.withSuccessor(successor, known));
+        return announced.compose(record -> map.remove(known.id).compose(bytes -> {
             SessionEntry last = map.live(bytes);
             return last == null || Arrays.equals(bytes, record.last) ? succeededFuture(last)
                     : modify(known.id, current -> current.withLast(bytes)).map(last);
@@ -82,12 +85,13 @@ final class Lineage {
      * null if there was no such request, or the session has been deleted since.
      */
     Future<byte[]> inherit(String id, String successor) {
-        Supplier<Future<Descendants>> search = () -> descendants(id, successor);
+        Supplier<Future<Descendants>> search = () -> descendants(id, successor, false);
         return search.get()
                 .compose(first -> polling.until(first, search, each -> !each.pending || !each.live.isEmpty()))
                 .compose(found -> found.deleted || found.live.isEmpty() ? succeededFuture()
                         // A logout from the other successors must reach this one too.
-                        : Future.all(found.live.stream().map(entry -> announce(entry, successor))
+                        : Future.all(found.live.stream()
+                                .map(entry -> modify(entry.id, record -> record.withSibling(successor)))
                                 .collect(Collectors.toList())).compose(all -> search.get()).map(this::inheritance));
     }
 
@@ -101,8 +105,9 @@ final class Lineage {
         return SessionData.encode(values);
     }
 
-    private Future<Descendants> descendants(String id, String except) {
+    private Future<Descendants> descendants(String id, String except, boolean withSiblings) {
         Descendants found = new Descendants();
+        found.withSiblings = withSiblings;
         found.visited.add(except);
         return map.getFormer(id).map(FormerId::decode).compose(record -> {
             found.root = record;
@@ -113,7 +118,11 @@ final class Lineage {
     private Future<Void> visitSuccessors(FormerId record, Descendants found) {
         found.deleted |= record.deleted;
         Future<Void> visits = succeededFuture();
-        for (String id : record.successors) {
+        List<String> ids = new ArrayList<>(record.successors);
+        if (found.withSiblings) {
+            ids.addAll(record.siblings);
+        }
+        for (String id : ids) {
             visits = visits.compose(previous -> found.visited.add(id) ? visit(id, found) : succeededFuture());
         }
         return visits;
@@ -130,10 +139,6 @@ final class Lineage {
             }
             return visitSuccessors(record.result(), found);
         });
-    }
-
-    private Future<FormerId> announce(SessionEntry known, String successor) {
-        return modify(known.id, record -> record.withSuccessor(successor, known));
     }
 
     /** Returns the new record. A login or logout must not fail for lack of one, for example at a quota. */
