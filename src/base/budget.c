@@ -1,7 +1,7 @@
 #include "base/budget.h"
 
 #include "base/limits.h"
-#include "base/machine.h"
+#include "base/memory_limit.h"
 #include "base/order.h"
 
 /* A part of the memory, within its bounds: the least with which everything that is allowed still
@@ -28,7 +28,7 @@ const struct vxc_budget vxc_budget_usual = {
 
 struct vxc_budget vxc_budget_of(uint64_t memory)
 {
-    const uint64_t all = memory != 0 ? memory : vxc_machine_memory() / 2;
+    const uint64_t all = memory != 0 ? memory : vxc_memory_limit_get().bytes / 2;
 
     return (struct vxc_budget){
         .all = all,

@@ -1,17 +1,9 @@
-/* What the machine gives this process. */
+/* The memory that this process uses. memory_limit.h has the memory that it may use. */
 #ifndef VXC_BASE_MACHINE_H
 #define VXC_BASE_MACHINE_H
 
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Bytes of memory that the process may use: those of the machine, or fewer where a container or a
- * service has a limit (cgroup, version 1 or 2). */
-uint64_t vxc_machine_memory(void);
-
-/* The same from other files, for tests: `proc` stands for /proc/self, `cgroups` for
- * /sys/fs/cgroup. */
-uint64_t vxc_machine_memory_limit(const char *proc, const char *cgroups);
 
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */
 uint64_t vxc_machine_memory_used(void);

@@ -6,9 +6,12 @@
  * returns free pages to the system, and it lets the cache grow back while there is room. */
 #include "base/memory.h"
 #include "base/machine.h"
+#include "base/memory_limit.h"
 #include "base/order.h"
 #include "fsm/history.h"
 #include "node/node_internal.h"
+
+#include <inttypes.h>
 
 enum {
     LOOK_MS = 5,         /* between two measurements, each of about 10 µs */
@@ -29,8 +32,24 @@ enum {
     SETTLE_MS = 1, /* between turns that free committed rows; an idle loop would take minutes */
 };
 
+static void log_limit(const struct vxc_node *n)
+{
+    const struct vxc_memory_limit limit = vxc_memory_limit_get();
+
+    if (limit.bytes == UINT64_MAX) {
+        return; /* the portable node */
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_MEMORY_LIMIT,
+                     "limit_mib=%" PRIu64 " limited_by=\"%s\" may_be_hidden=%s memory_mib=%" PRIu64,
+                     limit.bytes >> 20, limit.source, limit.may_be_hidden ? "yes" : "no",
+                     n->budget.all >> 20);
+}
+
 void vxc_node_share_memory(struct vxc_node *n)
 {
+    if (n->options.is_vxcd && n->options.memory_mib != 0) {
+        vxc_memory_limit_assume(2 * (n->options.memory_mib << 20)); /* the default is half */
+    }
     n->budget = vxc_budget_of(n->options.memory_mib << 20);
     if (n->options.clean_cache_mib != 0) {
         const uint64_t clean = n->options.clean_cache_mib << 20;
@@ -39,6 +58,7 @@ void vxc_node_share_memory(struct vxc_node *n)
         n->budget.clean = clean;
     }
     n->memory.cache_bytes = n->budget.clean;
+    log_limit(n);
 }
 
 static void trim(struct vxc_node *n, uint64_t now_ms)

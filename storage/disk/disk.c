@@ -3,8 +3,8 @@
 #include "base/error.h"
 #include "base/fork.h"
 #include "base/limits.h"
-#include "base/machine.h"
 #include "base/memory.h"
+#include "base/memory_limit.h"
 #include "base/order.h"
 
 #include <errno.h>
@@ -157,7 +157,7 @@ int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
 void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
 {
     for (uint64_t step = before / DROP_BYTES; step < after / DROP_BYTES; step++) {
-        const uint64_t kept = vxc_machine_memory() / 16 / DROP_BYTES;
+        const uint64_t kept = vxc_memory_limit_get().bytes / 16 / DROP_BYTES;
 
         if (step >= kept) { /* advice only */
             (void)posix_fadvise(fd, (off_t)((step - kept) * DROP_BYTES), DROP_BYTES,

@@ -3,6 +3,7 @@
 #include "base/order.h"
 
 #include <fcntl.h>
+#include <stdbool.h>
 #include <sys/mman.h>
 #include <unistd.h>
 

@@ -3,17 +3,10 @@
 #ifndef VXC_STORAGE_DISK_PREFETCH_H
 #define VXC_STORAGE_DISK_PREFETCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 enum { VXC_PREFETCH_REQUEST_BYTES_MAX = 1024 * 1024 }; /* larger requests are no faster */
-
-/* Whether a whole file can be expected to stay in the page cache, beside the process's heap. */
-static inline bool vxc_prefetch_fits(uint64_t file_bytes, uint64_t memory_bytes)
-{
-    return file_bytes <= memory_bytes / 4 * 3;
-}
 
 /* Starts to read the uncached pages of a range, in large requests. */
 void vxc_prefetch(const void *address, size_t size);

@@ -80,12 +80,14 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
         file->credit_bytes += next->count * file->page_size / CREDIT_DIVISOR;
         end = next->page + next->count;
     }
-    vxc_prefetch(file->map + first * file->page_size, (size_t)((end - first) * file->page_size));
+    vxc_cache_window_prefetch(&file->window, file->map + first * file->page_size,
+                              (size_t)((end - first) * file->page_size), VXC_CACHE_WILL_USE);
     return (struct request){first, end, index};
 }
 
 int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit)
 {
+    struct vxc_sweep_file *file = sweep->file;
     struct range *ranges = ranges_of(sweep);
     const size_t count = count_of(sweep);
     struct request ring[REQUESTS_MAX];
@@ -107,6 +109,8 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
         for (; rv == 0 && visited < request->ranges_end; visited++) {
             rv = on_visit(data, ranges[visited].page, sweep->notes.data + ranges[visited].note_at);
         }
+        vxc_cache_window_use(&file->window, file->map + request->first * file->page_size,
+                             (size_t)((request->end - request->first) * file->page_size));
     }
     vxc_buffer_clear(&sweep->ranges);
     vxc_buffer_clear(&sweep->notes);

@@ -7,6 +7,7 @@
 #define VXC_STORAGE_DISK_SWEEP_H
 
 #include "base/bytes.h"
+#include "storage/disk/page_cache.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,6 +18,7 @@ struct vxc_sweep_file {
     uint64_t page_size;    /* bytes */
     uint64_t memory_bytes; /* that the process may use */
     uint64_t credit_bytes;
+    struct vxc_cache_window window; /* all reads go through it */
 };
 
 /* Initialize with `file` and zeros. */

@@ -2,6 +2,7 @@
 #include "storage/image/image.h"
 
 #include "storage/disk/disk.h"
+#include "storage/disk/page_cache.h"
 #include "storage/image/image_folder.h"
 #include "storage/image/image_read.h"
 #include "storage/image/owner.h"
@@ -46,6 +47,7 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
                     const struct vxc_image_progress *progress, struct vxc_error *err)
 {
     const enum vxc_image_step step = out >= 0 ? VXC_IMAGE_EXTRACTING : VXC_IMAGE_CHECKING;
+    const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
     struct vxc_disk_trickle trickle = {0};
     uint64_t written = 0;
     struct vxc_slice raw;
@@ -57,6 +59,8 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
         }
         if (out < 0) {
             give_way(written, written + raw.size);
+        } else if (written > spare_bytes) {
+            vxc_disk_drop_behind(out, written, written + raw.size);
         }
         written += raw.size;
         if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {

@@ -1,11 +1,12 @@
 #include "storage/state/read_ahead.h"
 
-#include "base/machine.h"
 #include "base/memory.h"
 #include "base/order.h"
 #include "storage/disk/prefetch.h"
+#include "storage/state/lmdb/map.h"
 #include "storage/state/lmdb/pages.h"
 #include "storage/state/lmdb/usage.h"
+#include "storage/state/stall.h"
 
 enum {
     REGION_BYTES = 256 * 1024, /* one I/O operation on common cloud volumes */
@@ -18,20 +19,25 @@ enum {
 
 struct vxc_read_ahead_region {
     uintptr_t number;
-    uint16_t visits; /* pages */
+    uint32_t first_visit; /* the low bits of the pass's page count at that time */
+    uint16_t visits;      /* pages */
     bool requested;
 };
 
-void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env)
+void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env,
+                         const struct vxc_mapped_file *file)
 {
-    *ahead = (struct vxc_read_ahead){
-        .env = env, .page_size = vxc_lmdb_page_size(env), .configure_at_pages = START_PAGES};
+    *ahead = (struct vxc_read_ahead){.env = env,
+                                     .file = file,
+                                     .page_size = vxc_lmdb_page_size(env),
+                                     .configure_at_pages = START_PAGES};
 }
 
 void vxc_read_ahead_deinit(struct vxc_read_ahead *ahead)
 {
     vxc_free(ahead->regions);
     ahead->regions = NULL;
+    vxc_cache_window_close(&ahead->window);
 }
 
 static size_t region_bytes(const struct vxc_read_ahead *ahead)
@@ -42,12 +48,18 @@ static size_t region_bytes(const struct vxc_read_ahead *ahead)
 /* The table remembers about as many regions as can stay cached. */
 static void configure(struct vxc_read_ahead *ahead)
 {
-    const uint64_t memory = vxc_machine_memory();
-    const uint64_t file = vxc_lmdb_file_pages(ahead->env) * ahead->page_size;
+    const struct vxc_page_cache cache = vxc_page_cache_measure();
+    const uint64_t memory = cache.memory_bytes;
     size_t count;
 
+    if (ahead->file == NULL) {
+        ahead->fits = vxc_lmdb_file_pages(ahead->env) * ahead->page_size <= cache.capacity_bytes;
+    } else if (ahead->pages == START_PAGES) {
+        vxc_cache_window_open(&ahead->window, vxc_lmdb_used_part(ahead->env, *ahead->file), cache);
+        ahead->fits = ahead->window.fits;
+        ahead->faults = vxc_stall_faults();
+    }
     ahead->configure_at_pages = ahead->pages + CONFIGURE_PAGES;
-    ahead->fits = vxc_prefetch_fits(file, memory);
     ahead->credit_bytes_max = memory / MEMORY_DIVISOR;
     count = (size_t)vxc_min_u64(memory / VXC_PREFETCH_REQUEST_BYTES_MAX + 2, REGIONS_MAX);
     if (ahead->regions == NULL || count != ahead->region_count) {
@@ -58,13 +70,23 @@ static void configure(struct vxc_read_ahead *ahead)
     }
 }
 
+static bool has_left_window(const struct vxc_read_ahead *ahead,
+                            const struct vxc_read_ahead_region *region)
+{
+    const uint32_t age = (uint32_t)ahead->pages - region->first_visit;
+
+    return ahead->window.size_bytes != 0 && age * ahead->page_size > ahead->window.size_bytes;
+}
+
 /* If all pages of a region have been visited, this is another pass. */
 static struct vxc_read_ahead_region *find_region(struct vxc_read_ahead *ahead, uintptr_t number)
 {
     struct vxc_read_ahead_region *region = &ahead->regions[number % ahead->region_count];
 
-    if (region->number != number || region->visits * ahead->page_size >= region_bytes(ahead)) {
-        *region = (struct vxc_read_ahead_region){.number = number};
+    if (region->number != number || region->visits * ahead->page_size >= region_bytes(ahead) ||
+        has_left_window(ahead, region)) {
+        *region =
+            (struct vxc_read_ahead_region){.number = number, .first_visit = (uint32_t)ahead->pages};
     }
     return region;
 }
@@ -78,7 +100,8 @@ static void request(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *
     if (!region->requested && cost <= ahead->credit_bytes) {
         region->requested = true;
         ahead->credit_bytes -= cost;
-        vxc_prefetch((const void *)(region->number * size), size);
+        vxc_cache_window_prefetch(&ahead->window, (const void *)(region->number * size), size,
+                                  VXC_CACHE_MAY_USE);
     }
 }
 
@@ -110,13 +133,44 @@ static uintptr_t page_of(const struct vxc_read_ahead *ahead, const void *address
     return (uintptr_t)address & ~(uintptr_t)(ahead->page_size - 1);
 }
 
+/* A cursor reveals a leaf only after reading it. A major fault shows that it was not cached. */
+static void use_leaf(struct vxc_read_ahead *ahead, const void *leaf)
+{
+    const uint64_t faults = vxc_stall_faults();
+
+    if (faults != ahead->faults) {
+        ahead->faults = faults;
+        vxc_cache_window_add(&ahead->window, leaf, (size_t)ahead->page_size);
+    }
+    vxc_cache_window_use(&ahead->window, leaf, (size_t)ahead->page_size);
+}
+
+/* Waits for the value here, so that its faults are not attributed to the next leaf. */
+static void use_value(struct vxc_read_ahead *ahead, MDB_val value)
+{
+    const volatile uint8_t *bytes = value.mv_data;
+    const size_t size = (size_t)value.mv_size;
+
+    vxc_cache_window_prefetch(&ahead->window, value.mv_data, size, VXC_CACHE_WILL_USE);
+    for (size_t at = 0; at < size; at += (size_t)ahead->page_size) {
+        (void)bytes[at];
+    }
+    (void)bytes[size - 1];
+    vxc_cache_window_use(&ahead->window, value.mv_data, size);
+    ahead->faults = vxc_stall_faults();
+}
+
 void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_val key,
                          MDB_val value)
 {
     const uintptr_t page = page_of(ahead, key.mv_data);
     const uintptr_t first = page_of(ahead, value.mv_data);
+    const bool has_window = ahead->window.size_bytes != 0;
 
     if (page != page_of(ahead, *leaf)) {
+        if (has_window) {
+            use_leaf(ahead, (const void *)page);
+        }
         visit(ahead, page);
     }
     *leaf = key.mv_data;
@@ -125,6 +179,9 @@ void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_va
 
         for (uint64_t i = 0; i < count; i++) {
             visit(ahead, first + (uintptr_t)(i * ahead->page_size));
+        }
+        if (has_window) {
+            use_value(ahead, value);
         }
     }
 }

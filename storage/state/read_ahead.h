@@ -13,6 +13,8 @@
 #ifndef VXC_STORAGE_STATE_READ_AHEAD_H
 #define VXC_STORAGE_STATE_READ_AHEAD_H
 
+#include "storage/disk/page_cache.h"
+
 #include <lmdb.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,9 +29,16 @@ struct vxc_read_ahead {
     uint64_t credit_bytes, credit_bytes_max;
     struct vxc_read_ahead_region *regions; /* recently visited; NULL = no read-ahead */
     size_t region_count;
+    const struct vxc_mapped_file *file;
+    struct vxc_cache_window window;
+    uint64_t faults; /* major ones of the thread, after the previous step */
 };
 
-void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env);
+/* A pass that is not part of the working set, such as a snapshot, provides LMDB's map in `file`
+ * (borrowed), and then reads through a window of the page cache. Others pass NULL. */
+void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env,
+                         const struct vxc_mapped_file *file);
+/* The map must still exist. */
 void vxc_read_ahead_deinit(struct vxc_read_ahead *ahead);
 
 /* A cursor has stepped to this row, whose value will be read. `*leaf` is the address of its

@@ -60,7 +60,7 @@ int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc,
 static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
                     struct vxc_error *err)
 {
-    /* Adjacent pages are unrelated, so read-ahead would only evict useful ones. */
+    /* store_cache.c enables the read-ahead while the file fits in memory. */
     const unsigned flags =
         MDB_NOTLS | MDB_NORDAHEAD | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
     int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
@@ -331,12 +331,13 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
     if (rv == 0) {
         vxc_store_guard_lock(store->path);
         set_close_on_exec(store->env);
-        vxc_read_ahead_init(&store->read_ahead, store->env);
-        vxc_read_ahead_init(&store->writer.read_ahead, store->env);
         rv = open_databases(store, err);
     }
     /* The reader keeps its slot, so later reads on the loop thread need no mutex. */
     rv = rv != 0 ? rv : vxc_store_begin_read(store, err);
+    if (rv == 0) {
+        vxc_store_open_cache(store);
+    }
     vxc_store_end_reads(store);
     return rv;
 }

@@ -55,6 +55,7 @@ struct vxc_store_writer {
     struct vxc_store_sums sums;  /* of the last LMDB commit */
     uint64_t applied_index;      /* of the last LMDB commit */
     uint64_t readers_checked_us; /* when dead readers were last looked for */
+    uint64_t advised_ms;         /* when the map last got its advice */
     uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
     uint64_t much_ms;            /* when a transaction last left much */
     uint64_t paused_us;          /* by the running commit */
@@ -98,8 +99,9 @@ struct vxc_store {
     struct vxc_store_options options;
     char *path;
     MDB_env *env;
-    int env_pid;        /* the process id by which LMDB knows us; see lmdb/env.c */
-    uint64_t page_size; /* bytes */
+    int env_pid;                 /* the process id by which LMDB knows us; see lmdb/env.c */
+    uint64_t page_size;          /* bytes */
+    struct vxc_mapped_file file; /* data.mdb and LMDB's whole map */
     MDB_dbi dbis[VXC_DB_COUNT];
     bool db_known[VXC_DB_COUNT]; /* false only for a read-only state without that database */
 
@@ -108,6 +110,7 @@ struct vxc_store {
     bool reading;
     struct vxc_store_cursor *idle_cursors;
     struct vxc_read_ahead read_ahead; /* of all cursors: a long scan opens one in each turn */
+    uint64_t marked_page;             /* see vxc_store_mark_used() */
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
     uint64_t digest;
@@ -121,6 +124,7 @@ struct vxc_store {
 
     atomic_bool writing; /* this store holds LMDB's writer mutex */
     atomic_bool expects_large_commit;
+    atomic_bool marks_reads;        /* the map has MADV_RANDOM (store_cache.c) */
     atomic_bool reserve_lent;       /* to a compaction */
     _Atomic uint64_t claimed_bytes; /* see vxc_store_set_claimed(); UINT64_MAX = not set */
     struct vxc_store_writer writer;
@@ -256,6 +260,15 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err);
 int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums,
                         struct vxc_error *err);
 void vxc_store_free_cursors(struct vxc_store *store);
+
+/* ---- the page cache (store_cache.c) ---- */
+
+/* Sets `file` and the read-ahead for a new environment. The reader must be active. */
+void vxc_store_open_cache(struct vxc_store *store);
+/* Storage thread: follows changes of the file size and of the available memory. */
+void vxc_store_update_advice(struct vxc_store *store);
+/* Loop thread: a request has read this value from the map. */
+void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 
 /* ---- one commit (store_commit.c); return LMDB codes ---- */
 

@@ -47,7 +47,7 @@ void vxc_store_end_reads(struct vxc_store *store)
     }
 }
 
-static int read_value(const struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+static int read_value(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
                       MDB_val value, struct vxc_slice *body, struct vxc_error *err)
 {
     int rv;
@@ -59,6 +59,7 @@ static int read_value(const struct vxc_store *store, enum vxc_database db, struc
     if (rv != 0) {
         (void)vxc_error_prefix(err, "%s/data.mdb", store->path);
     }
+    vxc_store_mark_used(store, value);
     return rv;
 }
 

@@ -47,7 +47,7 @@ void vxc_store_request_renewal(struct vxc_store *store)
 {
     store->renewal_due = false; /* keeps the environment open */
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_lmdb_unmap_pages(store->env, store->dbis[VXC_DB_META]);
+    vxc_lmdb_unmap_pages(store->env, store->file);
     (void)pthread_mutex_lock(&store->mutex);
     store->renewal_due = true;
 }

@@ -70,7 +70,8 @@ static void clear_dead_readers(struct vxc_store *store)
 
 /* ---- jobs: called with the mutex held, which they let go while they work ---- */
 
-static void top_up_reserve(struct vxc_store *store)
+/* Adapts the reserve and the advice to the size of the file: after a commit, and while idle. */
+static void maintain_file(struct vxc_store *store)
 {
     const bool was_due = store->reserve_due;
     uint64_t allocated = store->allocated_bytes;
@@ -78,6 +79,7 @@ static void top_up_reserve(struct vxc_store *store)
     store->reclaiming = true; /* the environment is in use */
     (void)pthread_mutex_unlock(&store->mutex);
     allocated = vxc_store_top_up(store, allocated);
+    vxc_store_update_advice(store);
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
     store->allocated_bytes = allocated;
@@ -146,7 +148,7 @@ static bool run_commit(struct vxc_store *store)
     store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 
-    top_up_reserve(store);
+    maintain_file(store);
     store->stats.no_space = full;
     store->stats.locked_out = is_locked_out(store, rc);
     if (rc != 0) {
@@ -269,9 +271,9 @@ static void be_idle(struct vxc_store *store)
         clear_dead_readers(store);
         if (vxc_store_wants_compaction(store, true)) {
             vxc_store_compact(store); /* it renews the environment, too */
-            top_up_reserve(store);
+            maintain_file(store);
         } else {
-            top_up_reserve(store);
+            maintain_file(store);
             give_back_memory(store);
         }
     }
@@ -293,7 +295,7 @@ static void *storage_thread(void *data)
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
                     vxc_store_compact(store);
-                    top_up_reserve(store);
+                    maintain_file(store);
                 }
                 continue;
             }
@@ -305,7 +307,7 @@ static void *storage_thread(void *data)
         } else if (store->closing) {
             break;
         } else if (store->reserve_due) {
-            top_up_reserve(store);
+            maintain_file(store);
         } else {
             be_idle(store);
         }

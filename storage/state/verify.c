@@ -331,7 +331,7 @@ struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB
     }
     *walk = (struct vxc_verify_walk){.tally.db = VXC_DB_COUNT, .store = store, .txn = txn};
     walk->db = database_after("");
-    vxc_read_ahead_init(&walk->ahead, store->env);
+    vxc_read_ahead_init(&walk->ahead, store->env, &store->file);
     return walk;
 }
 
@@ -399,9 +399,9 @@ int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_
 void vxc_verify_walk_end(struct vxc_verify_walk *walk)
 {
     if (walk != NULL) {
+        vxc_read_ahead_deinit(&walk->ahead); /* first, because the transaction keeps the map */
         mdb_cursor_close(walk->cursor);
         mdb_txn_abort(walk->txn);
-        vxc_read_ahead_deinit(&walk->ahead);
         vxc_free(walk);
     }
 }

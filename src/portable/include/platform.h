@@ -48,6 +48,7 @@
 /* ---- constants that have no effect ---- */
 
 enum { O_DIRECT, O_PATH = 0, FALLOC_FL_KEEP_SIZE = 0, GRND_NONBLOCK = 0, STATX_MTIME = 0 };
+enum { O_NOATIME, RWF_NOWAIT };
 enum { SYNC_FILE_RANGE_WAIT_BEFORE, SYNC_FILE_RANGE_WRITE, SYNC_FILE_RANGE_WAIT_AFTER };
 enum { BTRFS_SUPER_MAGIC, OVERLAYFS_SUPER_MAGIC, XFS_SUPER_MAGIC, NFS_SUPER_MAGIC };
 enum { SMB_SUPER_MAGIC = NFS_SUPER_MAGIC + 1, V9FS_MAGIC };
@@ -100,6 +101,7 @@ struct rusage {
 #define link(...)                  FAILS(__VA_ARGS__)
 #define memfd_create(...)          FAILS(__VA_ARGS__)
 #define mincore(...)               FAILS(__VA_ARGS__)
+#define preadv2(...)               FAILS(__VA_ARGS__)
 #define pthread_getcpuclockid(...) FAILS(__VA_ARGS__)
 #define readlink(...)              FAILS(__VA_ARGS__)
 #define sendfile(...)              FAILS(__VA_ARGS__)

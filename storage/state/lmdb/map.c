@@ -2,7 +2,6 @@
 
 #include "base/limits.h"
 #include "base/order.h"
-#include "storage/state/lmdb/env.h"
 #include "storage/state/lmdb/usage.h"
 
 #include <limits.h>
@@ -55,42 +54,43 @@ bool vxc_lmdb_find_lock_map(const char *path, struct vxc_lmdb_map *map)
     return find_map("rw-s", name, 0, map);
 }
 
-/* A read transaction returns pointers into the map. NULL on failure. */
-static char *address_in_map(MDB_env *env, MDB_dbi dbi)
+/* By address, because the process may have another map of the same file. A read transaction returns
+ * pointers into LMDB's map. */
+struct vxc_mapped_file vxc_lmdb_find_data_map(MDB_txn *txn, MDB_dbi dbi)
 {
+    struct vxc_mapped_file file = {.fd = -1};
     MDB_val key = {0}, value;
+    struct vxc_lmdb_map map;
     MDB_cursor *cursor;
-    MDB_txn *txn;
-    int rc;
+    int rc = mdb_cursor_open(txn, dbi, &cursor);
 
-    if (vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_READER_MUTEX) != 0 ||
-        vxc_lmdb_begin(env, MDB_RDONLY, &txn) != 0) {
-        return NULL;
-    }
-    rc = mdb_cursor_open(txn, dbi, &cursor);
     if (rc == 0) {
         rc = mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
         mdb_cursor_close(cursor);
     }
-    mdb_txn_abort(txn);
-    return rc == 0 ? key.mv_data : NULL;
+    if (rc == 0 && find_map("r--s", NULL, (uintptr_t)key.mv_data, &map) &&
+        mdb_env_get_fd(mdb_txn_env(txn), &file.fd) == 0) {
+        file.map = (const uint8_t *)key.mv_data - ((uintptr_t)key.mv_data - map.begin);
+        file.size = map.end - map.begin;
+    }
+    return file;
 }
 
-/* By address, because another map of the same file could be replaced by anonymous memory at any
- * time, which MADV_DONTNEED would erase. */
-void vxc_lmdb_unmap_pages(MDB_env *env, MDB_dbi dbi)
+struct vxc_mapped_file vxc_lmdb_used_part(MDB_env *env, struct vxc_mapped_file file)
 {
-    char *address = address_in_map(env, dbi);
-    struct vxc_lmdb_map map;
-    uint64_t size;
+    const uint64_t size = vxc_lmdb_file_pages(env) * vxc_lmdb_page_size(env);
 
-    if (address == NULL || !find_map("r--s", NULL, (uintptr_t)address, &map)) {
-        return;
-    }
-    address -= (uintptr_t)address - map.begin;
-    size = vxc_min_u64(vxc_lmdb_file_pages(env) * vxc_lmdb_page_size(env), map.end - map.begin);
+    file.size = file.map == NULL ? size : vxc_min_u64(size, file.size);
+    return file;
+}
+
+void vxc_lmdb_unmap_pages(MDB_env *env, struct vxc_mapped_file file)
+{
+    const uint64_t size = file.map == NULL ? 0 : vxc_lmdb_used_part(env, file).size;
+
     for (uint64_t at = 0; at < size; at += UNMAP_STEP_BYTES) {
         /* If it fails, closing takes longer. */
-        (void)madvise(address + at, vxc_min_u64(UNMAP_STEP_BYTES, size - at), MADV_DONTNEED);
+        (void)madvise((void *)(uintptr_t)(file.map + at), vxc_min_u64(UNMAP_STEP_BYTES, size - at),
+                      MADV_DONTNEED);
     }
 }

@@ -8,9 +8,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "base/machine.h"
 #include "base/memory.h"
-#include "storage/disk/prefetch.h"
 #include "storage/disk/sweep.h"
 
 /* LMDB 0.9, 64-bit, little-endian:
@@ -350,6 +348,17 @@ static int check_nodes(struct walk *w, enum tree_kind kind, const uint8_t *page,
     return 0;
 }
 
+/* For pages outside a sweep. */
+static void read_pages(struct walk *w, uint64_t first, uint64_t count)
+{
+    const size_t size = (size_t)(count * w->meta->page_size);
+
+    if (count > 1 || !w->file.window.fits) { /* otherwise a page fault reads ahead */
+        vxc_cache_window_prefetch(&w->file.window, page_at(w, first), size, VXC_CACHE_WILL_USE);
+        vxc_cache_window_use(&w->file.window, page_at(w, first), size);
+    }
+}
+
 /* Marks a page of a tree, without reading it. */
 static int claim_page(struct walk *w, uint64_t number, uint64_t from)
 {
@@ -362,6 +371,9 @@ static int claim_page(struct walk *w, uint64_t number, uint64_t from)
 static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number, unsigned expected,
                      const uint8_t **page)
 {
+    if (expected == PAGE_BRANCH || !t->swept) {
+        read_pages(w, number, 1);
+    }
     *page = page_at(w, number);
     if (vxc_load_u64(*page) != number) {
         return damaged(w, number, "wrong page number in the page header");
@@ -520,7 +532,7 @@ static int reach_overflow(struct walk *w, const struct tree_walk *t, const uint8
         return damaged(w, first, "the file ends inside an overflow page run");
     }
     if (!t->swept) {
-        vxc_prefetch(page_at(w, first), (size_t)(count * w->meta->page_size));
+        read_pages(w, first, count);
     }
     if (!t->swept || vxc_sweep_claim_gap(&w->leaves, first, count)) {
         return visit_overflow(w, t, key, first, size);
@@ -695,18 +707,17 @@ static int walk_all(struct walk *w)
 
 /* If the file fits in memory, nothing is read twice, so gaps and the kernel's read-ahead are free.
  * Otherwise the initial and the earned credit limit the walk to 1.35 times the file. */
-static void plan_reads(struct walk *w, void *map)
+static void plan_reads(struct walk *w, int fd, void *map)
 {
     const uint64_t size = w->meta->file_size;
-    const uint64_t memory = vxc_machine_memory();
-    const bool fits = vxc_prefetch_fits(size, memory);
+    const struct vxc_page_cache cache = vxc_page_cache_measure();
 
-    w->file = (struct vxc_sweep_file){.map = map,
-                                      .page_size = w->meta->page_size,
-                                      .memory_bytes = memory,
-                                      .credit_bytes = fits ? size : size / 10};
+    w->file = (struct vxc_sweep_file){
+        .map = map, .page_size = w->meta->page_size, .memory_bytes = cache.memory_bytes};
+    vxc_cache_window_open(&w->file.window, (struct vxc_mapped_file){fd, map, size}, cache);
+    w->file.credit_bytes = w->file.window.fits ? size : size / 10;
     w->leaves.file = w->values.file = &w->file;
-    if (!fits) {
+    if (!w->file.window.fits) {
         (void)madvise(map, (size_t)size, MADV_RANDOM); /* advice only */
     }
 }
@@ -733,11 +744,12 @@ int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta,
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: mmap: %s", path,
                              strerror(errno));
     }
-    plan_reads(&w, map);
+    plan_reads(&w, fd, map);
     w.marks = vxc_calloc((size_t)(meta->last_page / 8 + 1), 1);
     rv = w.marks == NULL ? out_of_memory(&w) : walk_all(&w);
     vxc_sweep_deinit(&w.leaves);
     vxc_sweep_deinit(&w.values);
+    vxc_cache_window_close(&w.file.window);
     vxc_free(w.marks);
     (void)munmap(map, size);
     return rv;

@@ -1,4 +1,5 @@
 vxc_test(base budget LINK vxc_base)
+vxc_test(base memory_limit LINK vxc_base)
 vxc_test(base bytes LINK vxc_base)
 vxc_test(base check LINK vxc_base)
 vxc_test(base clock LINK vxc_base)

@@ -28,12 +28,12 @@ vxc_test(storage store_spill LINK vxc_state vxc_lmdb
     -Wl,--wrap=mdb_txn_commit -Wl,--wrap=vxc_lmdb_spill)
 vxc_test(storage table_index LINK vxc_state)
 vxc_test(storage table SOAK LINK vxc_state)
-vxc_test(storage verify LINK vxc_state -Wl,--wrap=vxc_machine_memory)
+vxc_test(storage verify LINK vxc_state -Wl,--wrap=vxc_memory_limit_get)
 # Not under TSan: it runs single-threaded, in hundreds of child processes.
 vxc_test(storage out_of_memory SOAK VXC_MEMORY_STRIDE=1 UNSEEDED NO_TSAN SOURCES ${FAILING_HEAP} LINK vxc_image)
 vxc_test(storage volume LINK vxc_disk -Wl,--wrap=lseek)
 # In the system tier, because it needs TMPDIR on a disk.
 add_executable(storage_access_test access_test.c)
 vxc_test_code(storage_access_test storage vxc_state
-    -Wl,--wrap=vxc_machine_memory -Wl,--wrap=vxc_prefetch)
+    -Wl,--wrap=vxc_memory_limit_get -Wl,--wrap=vxc_prefetch -Wl,--wrap=preadv2)
 vxc_add_test(storage.access TIER system COMMAND <bin>/test-programs/storage_access_test)

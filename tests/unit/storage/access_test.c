@@ -1,31 +1,44 @@
 /* What each access to an uncached state reads, in bytes and in page faults. The memory limit is
- * only simulated; tests/integration/disk/page_cache.sh has a real one. */
+ * only simulated; page_cache.sh and hot_pages.sh in tests/integration/disk have a real one. */
 #include "lmdb_fixture.h"
 
-#include "base/machine.h"
+#include "base/memory_limit.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/prefetch.h"
 #include "storage/state/store_copy.h"
 
+#include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 
-enum { ROWS = 16384, SMALL = 900, LARGE = 3000, SCATTERING_COMMITS = 64 };
+enum { ROWS = 16384, HOT_ROWS = 512, SMALL = 900, LARGE = 3000, SCATTERING_COMMITS = 64 };
 
 static struct {
     char *directory;
     char path[PATH_SIZE], file[PATH_SIZE];
     struct vxc_store *store;
-    uint64_t memory, pages, page_size;
-    uint64_t prefetches;
+    uint64_t memory, anonymous, mapped; /* bytes */
+    uint64_t pages, page_size;
+    uint64_t prefetches, marked_bytes;
     struct rusage before;
 } f;
 
-__typeof__(vxc_machine_memory) __wrap_vxc_machine_memory;
+__typeof__(vxc_memory_limit_get) __wrap_vxc_memory_limit_get;
+__typeof__(preadv2) __real_preadv2, __wrap_preadv2;
 __typeof__(vxc_prefetch) __real_vxc_prefetch, __wrap_vxc_prefetch;
 
-uint64_t __wrap_vxc_machine_memory(void)
+struct vxc_memory_limit __wrap_vxc_memory_limit_get(void)
 {
-    return f.memory;
+    return (struct vxc_memory_limit){
+        .bytes = f.memory, .anonymous_bytes = f.anonymous, .mapped_bytes = f.mapped};
+}
+
+ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
+{
+    const ssize_t size = __real_preadv2(fd, parts, count, offset, flags);
+
+    f.marked_bytes += size > 0 ? (uint64_t)size : 0;
+    return size;
 }
 
 void __wrap_vxc_prefetch(const void *address, size_t size)
@@ -44,6 +57,7 @@ static int setup(void **state)
     (void)state;
     f.directory = make_folder();
     f.memory = 4 * VXC_MIB;
+    f.anonymous = f.mapped = 0;
     join_path(f.path, f.directory, "state");
     join_path(f.file, f.path, "data.mdb");
     open_store();
@@ -144,35 +158,74 @@ static void scan(size_t rows)
     }
 }
 
-static void expect_fast_verification(void)
-{
-    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
-    struct vxc_verify_report report;
-    struct vxc_error err = {0};
-
-    evict();
-    assert_int_equal(vxc_verify_file(fd, f.file, &report, &err), 0);
-    expect_large_requests();
-    assert_int_equal(close(fd), 0);
-}
-
-static void expect_fast_passes(void)
+static void copy_state(void)
 {
     static uint8_t chunk[64 * 1024];
     struct vxc_store_copy copy;
     size_t got;
 
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
+    do {
+        assert_int_equal(vxc_store_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
+    } while (got == sizeof chunk);
+    vxc_store_copy_end(&copy);
+}
+
+static void verify_state(void)
+{
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+    struct vxc_verify_report report;
+    struct vxc_error err = {0};
+
+    assert_int_equal(vxc_verify_file(fd, f.file, &report, &err), 0);
+    assert_int_equal(close(fd), 0);
+}
+
+static void expect_fast_verification(void)
+{
+    evict();
+    verify_state();
+    expect_large_requests();
+}
+
+static void get_rows(size_t count)
+{
+    struct vxc_slice body;
+
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(
+            vxc_store_get(f.store, VXC_DB_MAPS, vxc_slice(keys[i], sizeof keys[i]), &body, NULL),
+            0);
+    }
+}
+
+static uint64_t cached_bytes(void)
+{
+    const size_t size = f.pages * f.page_size, count = size / (size_t)sysconf(_SC_PAGESIZE);
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+    void *map = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
+    unsigned char *pages = malloc(count);
+    uint64_t cached = 0;
+
+    assert_int_equal(mincore(map, size, pages), 0);
+    for (size_t i = 0; i < count; i++) {
+        cached += pages[i] & 1;
+    }
+    free(pages);
+    assert_int_equal(munmap(map, size), 0);
+    assert_int_equal(close(fd), 0);
+    return cached * (size / count);
+}
+
+static void expect_fast_passes(void)
+{
     expect_fast_verification();
     evict();
     scan(ROWS);
     expect_large_requests();
 
     evict();
-    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
-    do {
-        assert_int_equal(vxc_store_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
-    } while (got == sizeof chunk);
-    vxc_store_copy_end(&copy);
+    copy_state();
     expect_at_most(f.pages * 3 / 2, f.pages / 3); /* LMDB starts before the walk */
 
     evict();
@@ -185,16 +238,11 @@ static void expect_fast_passes(void)
 static void a_get_reads_its_own_pages(void **state)
 {
     enum { GETS = 256 };
-    struct vxc_slice body;
 
     (void)state;
     fill(1);
     evict();
-    for (size_t i = 0; i < GETS; i++) {
-        assert_int_equal(
-            vxc_store_get(f.store, VXC_DB_MAPS, vxc_slice(keys[i], sizeof keys[i]), &body, NULL),
-            0);
-    }
+    get_rows(GETS);
     expect_at_most(2 * GETS, 2 * GETS);
 }
 
@@ -262,6 +310,74 @@ static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
     assert_int_equal(close(fd), 0);
 }
 
+/* The rows are scattered, and neither mapped nor in use while the pass runs. */
+static void expect_cache_as_before(void (*pass)(void))
+{
+    enum { COPY_LEAD_BYTES = 4 * VXC_MIB }; /* that LMDB reads before the walk begins */
+    struct rusage now;
+
+    evict();
+    get_rows(HOT_ROWS);
+    vxc_store_close(f.store);
+    open_store();
+    const uint64_t before = cached_bytes();
+
+    pass();
+    assert_in_range(cached_bytes(), before, before + COPY_LEAD_BYTES);
+    assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
+    get_rows(HOT_ROWS);
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    assert_in_range(now.ru_majflt - f.before.ru_majflt, 0, HOT_ROWS / 50);
+}
+
+static void scan_offline(void)
+{
+    vxc_store_close(f.store);
+    f.store = open_state(f.path, (struct vxc_store_options){.read_only = true});
+    scan(ROWS);
+    vxc_store_close(f.store);
+    open_store();
+}
+
+static void a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read(void **state)
+{
+    (void)state;
+    f.mapped = f.memory = 16 * VXC_MIB;
+    fill(SCATTERING_COMMITS);
+    expect_cache_as_before(copy_state);
+    expect_cache_as_before(verify_state);
+    expect_cache_as_before(scan_offline);
+}
+
+static void a_verification_fills_the_spare_memory(void **state)
+{
+    (void)state;
+    f.memory = 16 * VXC_MIB;
+    fill(SCATTERING_COMMITS);
+    evict();
+    verify_state();
+    assert_in_range(cached_bytes(), f.memory / 2, f.memory);
+}
+
+static uint64_t bytes_marked_by_gets(void)
+{
+    vxc_store_close(f.store);
+    open_store();
+    f.marked_bytes = 0;
+    get_rows(HOT_ROWS);
+    return f.marked_bytes;
+}
+
+static void reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps(void **state)
+{
+    (void)state;
+    fill(1);
+    f.memory = 256 * VXC_MIB;
+    assert_int_equal(bytes_marked_by_gets(), 0);
+    f.anonymous = 250 * VXC_MIB;
+    assert_true(bytes_marked_by_gets() >= HOT_ROWS * SMALL);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -273,6 +389,9 @@ int main(void)
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
         CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
         CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
+        CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
+        CASE(a_verification_fills_the_spare_memory),
+        CASE(reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 #include <signal.h>
 
-#include "base/machine.h"
+#include "base/memory_limit.h"
 
 enum { FAULTS = TEST_SWEEP(480), PAGE = 4096, SECTOR = 512 };
 
@@ -16,14 +16,14 @@ struct image {
 static uint64_t memory = UINT64_MAX;
 static int child_signal;
 
-__typeof__(vxc_machine_memory) __wrap_vxc_machine_memory;
+__typeof__(vxc_memory_limit_get) __wrap_vxc_memory_limit_get;
 
-uint64_t __wrap_vxc_machine_memory(void)
+struct vxc_memory_limit __wrap_vxc_memory_limit_get(void)
 {
     if (child_signal != 0) {
         (void)raise(child_signal);
     }
-    return memory;
+    return (struct vxc_memory_limit){.bytes = memory};
 }
 
 static void file_of(const struct driver *d, char *out, size_t capacity)

@@ -1,7 +1,7 @@
 /* The machine, and the process of the node: versions, limits, memory, where its threads stand. */
 #include "tools/vxc/debug/debug.h"
 
-#include "base/machine.h"
+#include "base/memory_limit.h"
 #include "storage/state/store.h"
 
 #include <dirent.h>
@@ -51,7 +51,7 @@ void vxc_debug_write_machine(void *data, FILE *out)
                       name.version, name.machine);
     }
     (void)fprintf(out, "%ld processors, %llu bytes of memory for this process\n",
-                  sysconf(_SC_NPROCESSORS_ONLN), (unsigned long long)vxc_machine_memory());
+                  sysconf(_SC_NPROCESSORS_ONLN), (unsigned long long)vxc_memory_limit_get().bytes);
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         copy_file(files[i], out);
     }

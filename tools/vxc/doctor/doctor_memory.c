@@ -2,10 +2,9 @@
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/limits.h"
-#include "base/machine.h"
+#include "base/memory_limit.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     SHARE_PERCENT = 80, /* of what there is; the rest is for connections and the files of LMDB */
@@ -14,26 +13,12 @@ enum {
 #define SWAPPED_BYTES (16ull * VXC_MIB)   /* more than what a process never looks at again */
 #define ROWS_BYTES    (1024ull * VXC_MIB) /* a table on which huge pages are felt */
 
-/* What the machine, or the container or service of the node, has. */
-static uint64_t memory_there_is(const struct vxc_doctor *d)
-{
-    const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    uint64_t limit;
-    char path[64];
-
-    if (d->pid == 0) {
-        return vxc_machine_memory();
-    }
-    (void)snprintf(path, sizeof path, "/proc/%d", d->pid);
-    limit = vxc_machine_memory_limit(path, "/sys/fs/cgroup");
-    return limit < machine ? limit : machine;
-}
-
 /* What the node means to take: rows are half of it. */
 static void check_share(struct vxc_doctor *d)
 {
     const json_t *rows = json_object_get(json_object_get(d->status, "bounds"), "clean_rows");
-    const uint64_t takes = 2 * vxc_census_number(rows, "limit"), there_is = memory_there_is(d);
+    const uint64_t takes = 2 * vxc_census_number(rows, "limit");
+    const uint64_t there_is = vxc_memory_limit_read("", d->pid).bytes;
 
     if (d->pid != 0 && takes > there_is / 100 * SHARE_PERCENT && takes > 2ull * VXC_MIB) {
         vxc_doctor_find(d, VXC_CRITICAL, "memory",

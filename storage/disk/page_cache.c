@@ -1,0 +1,215 @@
+#include "storage/disk/page_cache.h"
+
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/memory_limit.h"
+#include "base/order.h"
+#include "storage/disk/prefetch.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum {
+    WINDOW_DIVISOR = 16,            /* of the memory limit */
+    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* LMDB's copy follows the walk by less (store_copy.c) */
+    WINDOW_STEPS = 4,               /* pages are dropped together, a step at a time */
+    CALL_PAGES_MAX = 1024,          /* per system call, which can block mmap() in other threads */
+};
+
+/* The state of a page. From FIRST_STEP on, it names the step in which the pass last used the page,
+ * modulo STEP_NAMES. */
+enum { OUTSIDE, AWAITED, FIRST_STEP, STEP_NAMES = 256 - FIRST_STEP };
+
+struct pages {
+    size_t first, end;
+};
+
+/* The remaining quarter is for programs, kernel memory, the windows of passes, and a growing heap.
+ */
+struct vxc_page_cache vxc_page_cache_measure(void)
+{
+    const struct vxc_memory_limit limit = vxc_memory_limit_get();
+    const uint64_t capacity =
+        (limit.bytes - vxc_min_u64(limit.anonymous_bytes, limit.bytes)) / 4 * 3;
+
+    return (struct vxc_page_cache){.memory_bytes = limit.bytes,
+                                   .capacity_bytes = capacity,
+                                   .spare_bytes =
+                                       capacity - vxc_min_u64(limit.mapped_bytes, capacity)};
+}
+
+static void *address_of(const struct vxc_cache_window *w, size_t page)
+{
+    return (void *)((uintptr_t)w->file.map + (uintptr_t)(page * w->page_size));
+}
+
+/* Omits what is outside the file: a range may precede it, or lie in a part that was added. */
+static struct pages pages_of(const struct vxc_cache_window *w, const void *address, size_t size)
+{
+    const uintptr_t map = (uintptr_t)w->file.map;
+    const uint64_t from = vxc_max_u64((uintptr_t)address, map) - map;
+    const uint64_t to = vxc_max_u64((uintptr_t)address + size, map) - map;
+
+    return (struct pages){
+        (size_t)vxc_min_u64(from / w->page_size, w->page_count),
+        (size_t)vxc_min_u64((to + w->page_size - 1) / w->page_size, w->page_count)};
+}
+
+/* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. If the kernel
+ * does not report them, there are none. */
+static size_t find_uncached(struct vxc_cache_window *w, struct pages range, uint8_t state,
+                            void (*on_page)(struct vxc_cache_window *w, size_t page, uint8_t state))
+{
+    size_t found = 0;
+
+    for (size_t first = range.first; first < range.end; first += CALL_PAGES_MAX) {
+        const size_t count = (size_t)vxc_min_u64(CALL_PAGES_MAX, range.end - first);
+        unsigned char cached[CALL_PAGES_MAX];
+
+        if (mincore(address_of(w, first), (size_t)(count * w->page_size), cached) != 0) {
+            break;
+        }
+        for (size_t i = 0; i < count; i++) {
+            if ((cached[i] & 1) == 0 && on_page != NULL) {
+                on_page(w, first + i, state);
+            }
+            found += (cached[i] & 1) == 0;
+        }
+    }
+    return found;
+}
+
+void vxc_cache_window_open(struct vxc_cache_window *w, struct vxc_mapped_file file,
+                           struct vxc_page_cache cache)
+{
+    const uint64_t page_size = (uint64_t)sysconf(_SC_PAGESIZE);
+    size_t uncached;
+
+    *w = (struct vxc_cache_window){.fits = file.size <= cache.capacity_bytes,
+                                   .file = file,
+                                   .page_size = page_size,
+                                   .page_count = (size_t)((file.size + page_size - 1) / page_size)};
+    if (file.size <= cache.spare_bytes || file.map == NULL) {
+        return;
+    }
+    uncached = find_uncached(w, (struct pages){0, w->page_count}, 0, NULL);
+    w->pages = uncached == 0 ? NULL : vxc_calloc(w->page_count, 1);
+    if (w->pages != NULL) {
+        w->fits = false;
+        w->size_bytes = vxc_max_u64(cache.memory_bytes / WINDOW_DIVISOR, WINDOW_BYTES_MIN);
+        /* After a commit or a restart, cached pages are in use without being mapped. */
+        w->spare_pages = cache.spare_bytes / page_size;
+        w->spare_pages -= vxc_min_u64(w->page_count - uncached, w->spare_pages);
+    }
+}
+
+/* ---- dropping pages ---- */
+
+/* The kernel drops no page that is mapped. */
+static void drop(struct vxc_cache_window *w, size_t first, size_t count)
+{
+    const size_t size = (size_t)(count * w->page_size);
+
+    memset(w->pages + first, OUTSIDE, count);
+    (void)madvise(address_of(w, first), size, MADV_DONTNEED); /* advice only */
+    (void)posix_fadvise(w->file.fd, (off_t)(first * w->page_size), (off_t)size,
+                        POSIX_FADV_DONTNEED);
+}
+
+static void drop_all(struct vxc_cache_window *w, uint8_t state)
+{
+    const uint8_t *const end = w->pages + w->page_count;
+    const uint8_t *at = w->pages;
+
+    while ((at = memchr(at, state, (size_t)(end - at))) != NULL) {
+        size_t count = 1;
+
+        while (at + count < end && at[count] == state && count < CALL_PAGES_MAX) {
+            count++;
+        }
+        drop(w, (size_t)(at - w->pages), count);
+        at += count;
+    }
+}
+
+static uint64_t step_at(const struct vxc_cache_window *w, uint64_t used_bytes)
+{
+    return used_bytes / (w->size_bytes / WINDOW_STEPS);
+}
+
+static uint8_t name_of(uint64_t step)
+{
+    return (uint8_t)(FIRST_STEP + step % STEP_NAMES);
+}
+
+/* Drops the steps that ended at or before `used_bytes`. */
+static void drop_until(struct vxc_cache_window *w, uint64_t used_bytes)
+{
+    for (; w->dropped_steps < step_at(w, used_bytes); w->dropped_steps++) {
+        drop_all(w, name_of(w->dropped_steps));
+    }
+}
+
+void vxc_cache_window_close(struct vxc_cache_window *w)
+{
+    if (w->pages != NULL) {
+        drop_until(w, w->used_bytes + w->size_bytes);
+        drop_all(w, AWAITED);
+        vxc_free(w->pages);
+    }
+    *w = (struct vxc_cache_window){0};
+}
+
+/* ---- the pass ---- */
+
+static uint8_t current_step(const struct vxc_cache_window *w)
+{
+    return name_of(step_at(w, w->used_bytes));
+}
+
+static void add_page(struct vxc_cache_window *w, size_t page, uint8_t state)
+{
+    if (w->spare_pages > 0) {
+        w->spare_pages--;
+    } else {
+        w->pages[page] = state;
+    }
+}
+
+void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, size_t size,
+                               enum vxc_cache_need need)
+{
+    if (w->pages == NULL ||
+        find_uncached(w, pages_of(w, address, size),
+                      need == VXC_CACHE_WILL_USE ? AWAITED : current_step(w), add_page) > 0) {
+        vxc_prefetch(address, size);
+    }
+}
+
+void vxc_cache_window_add(struct vxc_cache_window *w, const void *address, size_t size)
+{
+    const struct pages range = w->pages == NULL ? (struct pages){0} : pages_of(w, address, size);
+
+    for (size_t page = range.first; page < range.end; page++) {
+        add_page(w, page, current_step(w));
+    }
+}
+
+void vxc_cache_window_use(struct vxc_cache_window *w, const void *address, size_t size)
+{
+    struct pages range;
+
+    if (w->pages == NULL) {
+        return;
+    }
+    drop_until(w, w->used_bytes - vxc_min_u64(w->size_bytes, w->used_bytes));
+    range = pages_of(w, address, size);
+    for (size_t page = range.first; page < range.end; page++) {
+        if (w->pages[page] != OUTSIDE) {
+            w->pages[page] = current_step(w);
+        }
+        w->used_bytes += vxc_min_u64(size, w->page_size);
+    }
+}

@@ -1,0 +1,63 @@
+/* The capacity of the page cache, and a window that keeps a single pass over a mapped file from
+ * evicting pages that are in use.
+ *
+ * The window holds the pages that the pass has read from the disk, and no page that was already
+ * cached. The first ones stay cached, while there is spare memory. Each later one is dropped soon
+ * after the pass has used it, so the kernel needs to evict nothing more. All of this is only
+ * advice: nothing fails. One thread at a time. */
+#ifndef VXC_STORAGE_DISK_PAGE_CACHE_H
+#define VXC_STORAGE_DISK_PAGE_CACHE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct vxc_page_cache {
+    uint64_t memory_bytes;   /* the limit, which the page cache shares with the heaps */
+    uint64_t capacity_bytes; /* of the largest file that can be expected to stay cached */
+    uint64_t spare_bytes;    /* of that capacity, which no process has mapped */
+};
+
+/* Reads several small files, so do not call it for each page. */
+struct vxc_page_cache vxc_page_cache_measure(void);
+
+/* A read-only shared mapping of a file from its first byte; both are borrowed. */
+struct vxc_mapped_file {
+    int fd;
+    const uint8_t *map; /* NULL = unknown */
+    uint64_t size;      /* bytes */
+};
+
+/* All zeros is a closed window, which only prefetches. */
+struct vxc_cache_window {
+    bool fits;           /* the whole file can stay cached */
+    uint64_t size_bytes; /* a page stays until the pass has used this many more; 0 = forever */
+    /* private */
+    struct vxc_mapped_file file;
+    uint64_t page_size;
+    uint8_t *pages; /* the state of each */
+    size_t page_count;
+    uint64_t spare_pages;
+    uint64_t used_bytes;
+    uint64_t dropped_steps;
+};
+
+void vxc_cache_window_open(struct vxc_cache_window *window, struct vxc_mapped_file file,
+                           struct vxc_page_cache cache);
+/* Drops the pages that are still in the window. */
+void vxc_cache_window_close(struct vxc_cache_window *window);
+
+enum vxc_cache_need {
+    VXC_CACHE_MAY_USE,  /* the pages leave the window even if they are not used */
+    VXC_CACHE_WILL_USE, /* they stay until they are */
+};
+
+/* vxc_prefetch(), and adds the pages that it reads. */
+void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
+                               enum vxc_cache_need need);
+/* Adds a range that a page fault has read. */
+void vxc_cache_window_add(struct vxc_cache_window *window, const void *address, size_t size);
+/* The pass uses a range, which advances the window. Only later calls drop parts of this range. */
+void vxc_cache_window_use(struct vxc_cache_window *window, const void *address, size_t size);
+
+#endif
