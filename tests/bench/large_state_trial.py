@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from limited_clusters import WITHIN_S, LimitedEtcd, LimitedVxcd
-from programs import BenchError, proc_field, quiesce, spawn, until
+from programs import BenchError, output_of, proc_field, quiesce, spawn, until
 from tenants import TIMEOUT_S, Load, Tenant
 
 MEMORY, IOPS, LOW_IOPS = 160 << 20, 3000, 500  # of each member; the duration grows with the memory
@@ -20,6 +20,10 @@ FILL_S = 3600  # detects a hang; a busy machine has needed over 20 minutes
 FLUSH_PUTS = 25_000  # etcd keeps up to 15,000 log entries in memory, which must not be the large ones of the fill
 GETS_PER_S, PUTS_PER_S, SECONDS, WINDOW_S = 2000, 1000, 20, 5
 LIGHT = Load("light", "hold", rate=20, size=100)
+# The working set: twice the row cache, and a third of the limit in the state file.
+HOT = Load("hot", "get", rate=5000, size=VALUE_SIZE, keys=MEMORY // 3 // FILE_BYTES_PER_KEY)
+HOT_GETS_PER_KEY = 3  # random gets that reach nearly every page
+OTHER_FILE_TIMES, OTHER_FILE_PARTS = 3, 30  # its size, relative to the limit; a part is read every second
 Result = dict[str, Any]
 
 
@@ -31,7 +35,9 @@ class Trial:
     def __init__(self, ctx: Any, cluster: LimitedVxcd | LimitedEtcd, times: int) -> None:
         self.ctx, self.cluster, self.containers = ctx, cluster, cluster.hosts.all
         self.seconds, self._oom_kills = ctx.seconds(SECONDS), 0
-        self.bulk = Load("bulk", "fill", size=VALUE_SIZE, keys=ctx.keys(times * MEMORY // FILE_BYTES_PER_KEY))
+        keys = times * MEMORY // FILE_BYTES_PER_KEY - HOT.keys
+        self.bulk = Load("bulk", "fill", size=VALUE_SIZE, keys=ctx.keys(keys))
+        self.hot = HOT._replace(keys=ctx.keys(HOT.keys))
 
     @contextlib.contextmanager
     def _running(self, load: Load) -> Iterator[Tenant]:
@@ -77,9 +83,10 @@ class Trial:
 
     def fill(self) -> Result:
         self._write(self.bulk, self.bulk.keys)
+        self._write(self.hot._replace(mode="fill", rate=0), self.hot.keys)
         self._write(LIGHT._replace(mode="saturate", rate=0), self.ctx.count(FLUSH_PUTS))
         quiesce(self.cluster)
-        return {"keys": self.bulk.keys, "file_mib": self._file_bytes() / (1 << 20)}
+        return {"keys": self.bulk.keys + self.hot.keys, "file_mib": self._file_bytes() / (1 << 20)}
 
     def start(self) -> Result:
         """Restarts all members under the limits, with an empty page cache."""
@@ -110,8 +117,40 @@ class Trial:
             self._wait(lambda: reader.count() > count)
             return {"kib": (self._read_bytes() - before) / 1024 / (reader.count() - count)}
 
+    def _use_working_set(self) -> int:
+        """Returns the bytes that it read from the disks."""
+        before = self._read_bytes()
+        with self._running(self.hot) as reader:
+            self._wait(lambda: reader.count() >= HOT_GETS_PER_KEY * self.hot.keys)
+        return self._read_bytes() - before
+
+    def _load_working_set(self) -> int:
+        """Into empty page caches. Returns its size on the disks."""
+        for container in self.containers:
+            container.evict()
+        return max(1, self._use_working_set())
+
+    def other_files(self) -> Result:
+        """Another program in each container reads a file, whose holes are cached without disk reads."""
+        size, part = self._load_working_set(), OTHER_FILE_TIMES * MEMORY // OTHER_FILE_PARTS
+        paths = [Path(self.ctx.work, "other-%d" % member) for member in range(len(self.cluster.processes()))]
+        for path in paths:
+            with path.open("w") as file:
+                file.truncate(part * OTHER_FILE_PARTS)
+        with self._running(self.hot):
+            before = self._read_bytes()
+            for number in range(OTHER_FILE_PARTS):
+                for container, path in zip(self.containers, paths, strict=False):
+                    output_of([*container.prefix, "dd", f"if={path}", "of=/dev/null", "bs=64K", f"skip={number * part}",
+                               f"count={part}", "iflag=skip_bytes,count_bytes", "status=none"])
+                time.sleep(self.seconds / SECONDS)
+            result = {"again_percent": 100 * (self._read_bytes() - before) / size}
+        for path in paths:
+            path.unlink()
+        return result
+
     def snapshot(self) -> Result:
-        path = os.path.join(self.ctx.work, "snapshot")
+        path, size = os.path.join(self.ctx.work, "snapshot"), self._load_working_set()
         begun, before = time.monotonic(), self._read_bytes()
         saving = spawn(self.cluster.snapshot_command(path), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self._wait(lambda: saving.poll() is not None, WITHIN_S)
@@ -119,7 +158,7 @@ class Trial:
         if saving.returncode != 0:
             raise Outage("failed")
         os.remove(path)
-        return result
+        return result | {"again_percent": 100 * self._use_working_set() / size}
 
     def requests(self, iops: int) -> Result:
         term = self._wait(self.cluster.term)

@@ -70,7 +70,7 @@ def _raw_results() -> dict[str, dict]:
     outcomes = {"total": 2, "failures": {"lost": 1}, "p99_ms": 1.0, "max_ms": 1.0}
     restart: dict = {"restarts": 3, "seconds": 1.0, **dict.fromkeys(["send", "request", "publish", "web"], outcomes)}
     limited = dict.fromkeys(["file_mib", "ratio", "seconds", "kib", "elections", "doubts", "gets", "puts", "rate",
-                             "get_wait_s", "put_wait_s", "sender_mb", "receiver_mb"], 1)
+                             "get_wait_s", "put_wait_s", "sender_mb", "receiver_mb", "again_percent"], 1)
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
                     "kernel": "", "filesystem": "", "valkey": ""},

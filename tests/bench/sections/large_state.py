@@ -17,8 +17,8 @@ NAME, TITLE = "large_state", "A state larger than memory"
 PEERS = ["etcd"]
 TIMES = [2, 10]  # the size of the state file, relative to the memory limit
 STEPS: dict[str, Callable[[Trial], Result]] = {
-    "start": Trial.start, "get": Trial.get, "snapshot": Trial.snapshot, "load": lambda t: t.requests(IOPS),
-    "slow-load": lambda t: t.requests(LOW_IOPS), "catch-up": Trial.catch_up}
+    "start": Trial.start, "get": Trial.get, "other-files": Trial.other_files, "snapshot": Trial.snapshot,
+    "load": lambda t: t.requests(IOPS), "slow-load": lambda t: t.requests(LOW_IOPS), "catch-up": Trial.catch_up}
 ROWS = ["%s-%d" % (step, times) for times in TIMES for step in STEPS]
 Raw = dict[str, Result]  # by "ROW SYSTEM"; a result may have only "outage"
 
@@ -32,6 +32,8 @@ def _load_lines(step: str, iops: int) -> list[tuple[str, str, str]]:
 LINES = [("fill", "state file (MiB)", "{file_mib:,.0f}"),
          ("start", "start: bytes read / file size", "{ratio:.1f} in {seconds:.0f} s"),
          ("snapshot", "snapshot: bytes read / file size", "{ratio:.1f} in {seconds:.0f} s"),
+         ("snapshot", "snapshot: working set read again (%)", "{again_percent:.0f}"),
+         ("other-files", "other files: working set read again (%)", "{again_percent:.0f}"),
          ("get", "disk read per cold get (KiB)", "{kib:.1f}"),
          *_load_lines("load", IOPS), *_load_lines("slow-load", LOW_IOPS),
          ("catch-up", "catch-up: duration (s)", "{seconds:.0f}"),
@@ -41,7 +43,9 @@ LOAD_TARGETS = [(figures.at_most, "elections", "elections", 0), (figures.at_most
 TARGETS: dict[str, list] = {
     "start": [(figures.at_most, "bytes read / file size", "ratio", 1.5)],
     "get": [(figures.at_most, "KiB read per cold get", "kib", 8)],
-    "snapshot": [(figures.at_most, "bytes read / file size", "ratio", 2)],
+    "snapshot": [(figures.at_most, "bytes read / file size", "ratio", 2),
+                 (figures.at_most, "percent of the working set read again", "again_percent", 10)],
+    "other-files": [],
     "load": LOAD_TARGETS, "slow-load": LOAD_TARGETS,
     "catch-up": [(figures.at_least, "relative throughput in the worst 5 s", "ratio", 0.6),
                  (figures.at_most, "dirty MB on the sender", "sender_mb", 64),
