@@ -59,6 +59,10 @@ int flock(int fd, int operation)
 
 /* ---- no other process holds a mutex, and a full disk raises no SIGBUS ---- */
 
+void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock)
+{
+}
+
 int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
 {
     return 0;

@@ -156,6 +156,7 @@ void vxc_lmdb_close(MDB_env *env, int pid)
 {
     struct vxc_lmdb_lock *lock = mdb_env_get_userctx(env);
 
+    vxc_lmdb_lock_preserve(lock);
     if (close_env(env, pid)) {
         vxc_lmdb_lock_close(lock);
     }

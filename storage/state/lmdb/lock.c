@@ -138,18 +138,25 @@ static bool lock_first_byte(int fd, short type)
     return fcntl(fd, F_SETLK, &lock) == 0 || (errno != EACCES && errno != EAGAIN);
 }
 
+/* An unusable file is unlocked and tried again, because its users may be about to exit: those of
+ * LMDB 0.9.31 leave destroyed mutexes (see vxc_lmdb_lock_preserve()). */
 static int claim(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
+    int rc = VXC_LMDB_LOCK_HELD;
+
     do {
         if (lock_first_byte(lock->fd, F_WRLCK)) {
             return 0; /* no other user: LMDB initializes the file */
         }
         if (lock_first_byte(lock->fd, F_RDLCK)) {
-            return is_compatible(lock) ? await_mutex(lock, VXC_LMDB_READER_MUTEX, wait_ms)
-                                       : VXC_LMDB_LOCK_INCOMPATIBLE;
+            if (is_compatible(lock)) {
+                return await_mutex(lock, VXC_LMDB_READER_MUTEX, wait_ms);
+            }
+            (void)lock_first_byte(lock->fd, F_UNLCK);
+            rc = VXC_LMDB_LOCK_INCOMPATIBLE;
         }
     } while (keep_waiting(&wait_ms));
-    return VXC_LMDB_LOCK_HELD;
+    return rc;
 }
 
 /* NULL with errno. */
@@ -210,6 +217,22 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
     return rc;
 }
 
+/* A lock of the open file description conflicts even with those of this process. Where the kernel
+ * lacks such locks, a program that opens the state during our close may fail. */
+static void lock_description(int fd, short type)
+{
+    const struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_len = 1};
+
+    (void)fcntl(fd, F_OFD_SETLK, &lock);
+}
+
+void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock)
+{
+    if (lock != NULL) {
+        lock_description(lock->fd, F_RDLCK);
+    }
+}
+
 void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
 {
     if (lock == NULL) {
@@ -219,7 +242,8 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
         (void)munmap(lock->header, sizeof *lock->header);
     }
     if (lock->fd >= 0) {
-        (void)close(lock->fd); /* nothing was written through it */
+        lock_description(lock->fd, F_UNLCK); /* a forked child would keep it */
+        (void)close(lock->fd);               /* nothing was written through it */
     }
     vxc_free(lock);
 }

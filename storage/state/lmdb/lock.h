@@ -26,6 +26,10 @@ struct vxc_lmdb_lock;
 /* Makes sure that mdb_env_open() can use the lock file in the directory `path` without blocking.
  * A writer replaces a file that is unusable, unless another program may be writing. */
 int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock);
+/* Call before mdb_env_close(). LMDB 0.9.31 destroys the mutexes there if it gets the exclusive file
+ * lock, and a program that waits for that lock then uses them (ITS#10095). This denies it the lock.
+ * `lock` may be NULL. */
+void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock);
 /* Only after the environment is closed, because it releases LMDB's file locks. */
 void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock);
 

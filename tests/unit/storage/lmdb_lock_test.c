@@ -10,7 +10,7 @@
 
 #include "storage/state/store_copy.h"
 
-enum { FORMAT_AT = 4, READER_MUTEX_AT = 8 };
+enum { FORMAT_AT = 4, READER_MUTEX_AT = 8, MAPPED_SIZE = 256 };
 
 enum behavior {
     READS = 1,
@@ -20,6 +20,7 @@ enum behavior {
     USES_MUSL = 16,
     USES_LMDB_1 = 32,
     TRUNCATES = 64,
+    DESTROYS_MUTEX = 128,
 };
 
 static struct {
@@ -28,13 +29,24 @@ static struct {
     char lock[PATH_SIZE];
     struct vxc_store *store;
     struct vxc_error err;
+    pid_t exiting_tool; /* killed at the store's next pause; 0 = none */
 } f;
+
+static void kill_tool(pid_t pid)
+{
+    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_int_equal(waitpid(pid, NULL, 0), pid);
+}
 
 __typeof__(poll) __wrap_poll, __real_poll;
 
 /* Shortens the store's waits, which count their pauses. */
 int __wrap_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
+    if (count == 0 && f.exiting_tool != 0) {
+        kill_tool(f.exiting_tool);
+        f.exiting_tool = 0;
+    }
     return count == 0 ? usleep(100) : __real_poll(fds, count, timeout_ms);
 }
 
@@ -49,7 +61,7 @@ static int run_tool(const char *path, unsigned long behavior)
 
     join_path(f.lock, path, "lock.mdb");
     fd = open(f.lock, O_RDWR | O_CLOEXEC);
-    map = mmap(NULL, 256, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    map = mmap(NULL, MAPPED_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (behavior & READS) {
         (void)begin_lmdb(env, MDB_RDONLY);
     }
@@ -70,6 +82,9 @@ static int run_tool(const char *path, unsigned long behavior)
     }
     if (behavior & TRUNCATES) {
         assert_int_equal(ftruncate(fd, 0), 0);
+    }
+    if (behavior & DESTROYS_MUTEX) {
+        assert_int_equal(pthread_mutex_destroy((void *)(map + READER_MUTEX_AT)), 0);
     }
     return raise(SIGSTOP);
 }
@@ -92,12 +107,6 @@ static pid_t start_tool(unsigned behavior)
     assert_int_equal(waitpid(pid, &status, WUNTRACED), pid);
     assert_true(WIFSTOPPED(status));
     return pid;
-}
-
-static void kill_tool(pid_t pid)
-{
-    assert_int_equal(kill(pid, SIGKILL), 0);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
 /* ---- the store ---- */
@@ -174,6 +183,34 @@ static void an_unusable_file_fails_a_reader_and_is_replaced_by_a_writer(void **s
         close_store();
         kill_tool(tool);
     }
+}
+
+/* A program that waits for the file lock meanwhile does not initialize the file again. */
+static void the_last_close_leaves_the_mutexes_usable(void **state)
+{
+    (void)state;
+    join_path(f.lock, f.path, "lock.mdb");
+    for (int read_only = 0; read_only <= 1; read_only++) {
+        assert_int_equal(try_open(read_only), 0);
+        close_store();
+
+        const int fd = open(f.lock, O_RDWR | O_CLOEXEC);
+        uint8_t *map = mmap(NULL, MAPPED_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+
+        assert_true(map != MAP_FAILED);
+        assert_int_equal(lockf(fd, F_TLOCK, 1), 0);
+        assert_int_equal(pthread_mutex_trylock((void *)(map + READER_MUTEX_AT)), 0);
+        assert_int_equal(pthread_mutex_unlock((void *)(map + READER_MUTEX_AT)), 0);
+        assert_int_equal(munmap(map, MAPPED_SIZE), 0);
+        assert_int_equal(close(fd), 0);
+    }
+}
+
+static void a_reader_outlasts_a_program_that_destroyed_the_mutexes(void **state)
+{
+    (void)state;
+    f.exiting_tool = start_tool(DESTROYS_MUTEX);
+    assert_int_equal(try_open(true), 0);
 }
 
 static void the_file_of_an_ordinary_reader_is_kept(void **state)
@@ -292,6 +329,8 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         CASE(an_unusable_file_fails_a_reader_and_is_replaced_by_a_writer),
+        CASE(the_last_close_leaves_the_mutexes_usable),
+        CASE(a_reader_outlasts_a_program_that_destroyed_the_mutexes),
         CASE(the_file_of_an_ordinary_reader_is_kept),
         CASE(a_file_that_missed_commits_is_replaced),
         CASE(the_file_of_another_writer_is_never_replaced),
