@@ -39,7 +39,7 @@ static uint64_t extension_on_disk(const struct vxc_space *space, uint64_t margin
 }
 
 /* Space by which the state file can grow, with `margin` left on the file system. The map is small
- * only where address space is: under `ulimit -v` and in the portable node. */
+ * only where address space is: under `ulimit -v`, under gVisor and in the portable node. */
 static uint64_t extension(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.map_free == 0

@@ -42,7 +42,7 @@ packages_installation="g++ make mandoc systemd $packages_image"
 # Releases before 0.3.0 link libraries that the current source does not.
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
     haproxy openssh-client dropbear-bin libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
-packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman systemd-container
+packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman runsc systemd-container
     python3-yaml qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"

@@ -25,6 +25,7 @@
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
@@ -110,6 +111,7 @@ struct rusage {
 #define statfs(...)                FAILS(__VA_ARGS__)
 #define statx(...)                 FAILS(__VA_ARGS__)
 #define sync_file_range(...)       FAILS(__VA_ARGS__)
+#define uname(...)                 FAILS(__VA_ARGS__)
 #define waitpid(...)               FAILS(__VA_ARGS__)
 #define fopen(...)                 (FAILS(__VA_ARGS__), (FILE *)NULL) /* only in /proc and /sys */
 #define realpath(...)              (FAILS(__VA_ARGS__), (char *)NULL)

@@ -4,6 +4,11 @@
  * reads maps no more than there is, so that a limit of address space (ulimit -v) is met by large
  * files alone.
  *
+ * gVisor. When a system call reads from a map, as LMDB's copy makes write() do, gVisor first maps
+ * all of it into its own process, in pieces of 2 MiB. The host allows it 65,530 pieces by default,
+ * or 128 GiB for the whole sandbox, and the call fails with EFAULT beyond that. A writer therefore
+ * uses a smaller map there.
+ *
  * Process ids. LMDB knows a reader by the process id that it had when it created the environment:
  * it locks the byte of that number in the lock file, and at its end it frees all slots with that
  * number. Two containers with one data directory have processes of the same id, most likely 1.
@@ -18,6 +23,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "storage/state/lmdb/readers.h"
 
 #include <errno.h>
@@ -26,7 +32,9 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -48,6 +56,8 @@ enum {
 #define MAP_SIZE_MIN (64ull * VXC_MIB)
 /* What a file may grow by between two looks at its size. */
 #define MAP_SIZE_SPARE (64ull * VXC_MIB)
+/* Under gVisor, unless the file needs more. Seven such maps fit in one sandbox. */
+#define MAP_SIZE_GVISOR (16ull * 1024 * VXC_MIB)
 
 /* ---- as another process ---- */
 
@@ -213,6 +223,22 @@ static uint64_t size_to_read(const char *path)
     return stat(file, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
+/* All its releases report this build of Linux. A trial call would be more direct, but its failure
+ * leaves gVisor unable to map anything, for any process, until the map is removed. */
+static bool is_gvisor(void)
+{
+    struct utsname name;
+
+    return uname(&name) == 0 && strcmp(name.version, "#1 SMP Sun Jan 10 15:06:54 PST 2016") == 0;
+}
+
+/* The file can at least double before the state must be reopened. */
+static uint64_t size_to_write(const char *path, uint64_t map_size)
+{
+    return is_gvisor() ? vxc_min_u64(map_size, vxc_max_u64(MAP_SIZE_GVISOR, 2 * size_to_read(path)))
+                       : map_size;
+}
+
 enum { FOREIGN_LOCK = -1 }; /* no code of LMDB or of the system */
 
 uint64_t vxc_lmdb_last_txnid(MDB_env *env)
@@ -301,6 +327,7 @@ int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env *
     if (reads && size_to_read(path) == 0) {
         return errno; /* before a lock file is created for nothing */
     }
+    map_size = size_to_write(path, map_size);
     for (int i = 0; i < TRIES_MAX; i++) {
         const uint64_t size =
             reads ? size_to_read(path) + (rc == ENOMEM ? 0 : MAP_SIZE_SPARE) : map_size;
