@@ -14,8 +14,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-22.04, ubuntu-24.04]
-    runs-on: ${{ matrix.os }}
+        # The oldest supported Ubuntu runs in a container, because it outlives its runner image.
+        # An empty name selects the runner itself.
+        container: ['ubuntu:22.04', '']
+    runs-on: ubuntu-24.04
+    container:
+      image: ${{ matrix.container }}
+      # The tests need an init that reaps orphans, and io_uring, which Docker's default filter denies.
+      options: --init --security-opt seccomp=unconfined
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
