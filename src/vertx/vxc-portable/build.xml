@@ -124,8 +124,15 @@ its path, or omit the embedded artifacts with -DskipEmbedded. See docs/developer
 
   <target name="package">
     <copy todir="${out}/node" overwrite="true">
-      <fileset dir="${basedir}" includes="jvm.options vxcd"/>
+      <fileset dir="${basedir}" includes="vxcd"/>
       <filterchain><fixcrlf eol="lf"/></filterchain>
+    </copy>
+    <!-- The cluster manager passes each line to the JVM as an argument. -->
+    <copy file="${basedir}/jvm.options" todir="${out}/node" overwrite="true">
+      <filterchain>
+        <striplinecomments><comment value="#"/></striplinecomments>
+        <fixcrlf eol="lf"/>
+      </filterchain>
     </copy>
     <chmod file="${out}/node/vxcd" perm="755"/>
     <copy file="${root}/tools/packaging/NOTICE" tofile="${out}/node/THIRD-PARTY-NOTICES" overwrite="true"/>
