@@ -58,6 +58,10 @@ labels:
 data-{{ int .Values.storage.generation }}
 {{- end -}}
 
+{{- define "vxc.backupVolume" -}}
+backups-{{ int .Values.storage.generation }}
+{{- end -}}
+
 {{/*
 The state quota that docs/operators/tuning.md gives for the default memory and volume, or nothing. An upgrade must not
 lower the quota, because the data may already exceed it. So there is none for other sizes, which is all that Argo CD

@@ -1,6 +1,5 @@
 {{- $name := include "vxc.name" . -}}
 {{- $backup := .Values.backup -}}
-{{- $backupVolume := printf "backups-%d" (int .Values.storage.generation) -}}
 {{- $quota := include "vxc.defaultQuota" . -}}
 apiVersion: v1
 kind: Service
@@ -54,103 +53,12 @@ spec:
     matchLabels: {{- include "vxc.memberLabels" . | nindent 6 }}
   template:
     metadata: {{- include "vxc.podMetadata" (list . "member") | nindent 6 }}
-    spec:
-      {{- include "vxc.pod" . | nindent 6 }}
-      {{- $members := dict "matchLabels" (include "vxc.memberLabels" . | fromYaml) | toJson }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-          - {topologyKey: kubernetes.io/hostname, labelSelector: {{ $members }}}
-          {{- end }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-          {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-          - weight: 100
-            podAffinityTerm: {topologyKey: {{ . }}, labelSelector: {{ $members }}}
-          {{- end }}
-      containers:
-      - name: vxcd
-        {{- include "vxc.container" . | nindent 8 }}
-        args:
-        - {{ join "," .Values.discover | default (include "vxc.endpoints" .) | print "--discover=" | quote }}
-        - --expect={{ .Values.expect | default .Values.replicas | int }}
-        - {{ include "vxc.advertise" . | print "--advertise=" | quote }}
-        {{- with .Values.site }}
-        - --site={{ . }}
-        {{- end }}
-        - "--host={{ .Values.host }}"
-        - --port=7400
-        - --admin={{ eq .Values.host "::" | ternary "[::]" .Values.host }}:7402
-        - --tls=/etc/vertx-cluster/node
-        - --admin-name={{ .Values.tls.admin.name }}
-        - --secret-file=/etc/vertx-cluster/cluster/secret
-        - --require-auth
-        {{- with .Values.clusterId }}
-        - --cluster-id={{ . }}
-        {{- end }}
-        {{- if $backup.enabled }}
-        - --backup=/var/lib/vertx-cluster-backups
-        - --backup-every={{ $backup.every }}
-        - --backup-keep={{ int $backup.keep }}
-        - --backup-keep-daily={{ int $backup.keepDaily }}
-        - --backup-keep-weekly={{ int $backup.keepWeekly }}
-        {{- end }}
-        {{- with $quota }}
-        - --state-quota={{ . }}
-        {{- end }}
-        {{- range $option, $value := .Values.config }}
-        - --{{ $option }}={{ toJson $value | trimAll "\"" }}
-        {{- end }}
-        env:
-        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        # For `kubectl exec POD -- vxc`.
-        {{- include "vxc.adminEnvironment" . | nindent 8 }}
-        ports:
-        - {name: client, containerPort: 7400}
-        - {name: admin, containerPort: 7402}
-        # Passes immediately. Images up to 0.2.0 open the admin port only after they have started.
-        startupProbe:
-          httpGet: {path: /livez, port: admin, scheme: HTTPS}
-          periodSeconds: 2
-          timeoutSeconds: 2
-          failureThreshold: 1800
-        # Restarts a node whose event loop hangs for a minute.
-        livenessProbe:
-          httpGet: {path: /livez, port: admin, scheme: HTTPS}
-          periodSeconds: 10
-          timeoutSeconds: 3
-          failureThreshold: 6
-        readinessProbe:
-          httpGet: {path: /readyz, port: admin, scheme: HTTPS}
-          periodSeconds: 5
-          timeoutSeconds: 3
-        resources: {{ toJson .Values.resources }}
-        volumeMounts:
-        - {name: {{ include "vxc.dataVolume" . }}, mountPath: /var/lib/vertx-cluster}
-        {{- if $backup.enabled }}
-        - {name: {{ $backupVolume }}, mountPath: /var/lib/vertx-cluster-backups}
-        {{- end }}
-        - {name: cluster, mountPath: /etc/vertx-cluster/cluster, readOnly: true}
-        - {name: node, mountPath: /etc/vertx-cluster/node, readOnly: true}
-        - {name: admin, mountPath: /etc/vertx-cluster/admin, readOnly: true}
-        - {name: tmp, mountPath: /tmp}
-      volumes:
-      # 288 is mode 0440.
-      - name: cluster
-        secret: {secretName: {{ .Values.clusterSecret | default (print $name "-cluster") | quote }}, defaultMode: 288}
-      - name: node
-        secret: {secretName: {{ include "vxc.tlsSecret" (list . "node") }}, defaultMode: 288}
-      - name: admin
-        secret: {secretName: {{ include "vxc.tlsSecret" (list . "admin") }}, defaultMode: 288}
-      - {name: tmp, emptyDir: {}}
-      {{- if and $backup.enabled $backup.sharedClaim }}
-      - {name: {{ $backupVolume }}, persistentVolumeClaim: {claimName: {{ quote $backup.sharedClaim }}}}
-      {{- end }}
+    spec: {{- include "vxc.memberSpec" . | nindent 6 }}
   volumeClaimTemplates:
   - metadata: {name: {{ include "vxc.dataVolume" . }}}
     spec: {{- include "vxc.claimSpec" .Values.storage | nindent 6 }}
   {{- if and $backup.enabled (not $backup.sharedClaim) }}
-  - metadata: {name: {{ $backupVolume }}}
+  - metadata: {name: {{ include "vxc.backupVolume" . }}}
     spec: {{- include "vxc.claimSpec" $backup | nindent 6 }}
   {{- end }}
 {{- end }}
