@@ -60,22 +60,20 @@ static bool passes(const struct vxc_status *status, const char *check, char why[
     return false;
 }
 
-bool vxc_checks_started(struct vxc_slice status, char why[CHECK_WHY_SIZE])
+bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE])
 {
-    struct vxc_status parsed;
-
-    vxc_status_parse(status, &parsed);
-    if (!passes(&parsed, "primary", why) || !passes(&parsed, "caught_up", why)) {
+    if (!passes(status, "primary", why) || !passes(status, "caught_up", why)) {
         return false;
     }
-    if (parsed.catching_up) {
+    if (status->catching_up) {
         (void)snprintf(why, CHECK_WHY_SIZE, "the node has not caught up with the primary yet");
     }
-    return !parsed.catching_up;
+    return !status->catching_up;
 }
 
-bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format, uint32_t excluded,
-                      struct vxc_buffer *out, char first[CHECK_WHY_SIZE])
+bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
+                      struct check_selection selection, struct vxc_buffer *out,
+                      char first[CHECK_WHY_SIZE])
 {
     struct vxc_status parsed;
     bool is_ready = true;
@@ -85,10 +83,14 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
     for (const struct check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";
 
-        if (!c->is_of_readiness || (excluded >> (c - vxc_checks) & 1) != 0) {
+        if (!c->is_of_readiness || (selection.excluded >> (c - vxc_checks) & 1) != 0) {
             continue;
         }
-        if (!passes(&parsed, c->name, why) && is_ready) {
+        const bool is_strict = selection.needs_sync && strcmp(c->name, "caught_up") == 0;
+        const bool is_ok =
+            is_strict ? vxc_checks_in_sync(&parsed, why) : passes(&parsed, c->name, why);
+
+        if (!is_ok && is_ready) {
             memcpy(first, why, sizeof why);
             is_ready = false;
         }

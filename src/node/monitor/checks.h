@@ -15,12 +15,19 @@ struct check {
 
 extern const struct check vxc_checks[]; /* ends with name NULL */
 
-/* Appends the results of the checks. `excluded` has one bit for each row of vxc_checks to skip.
- * False: the node is not ready, and `first` is the reason of the first check that failed. */
-bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format, uint32_t excluded,
-                      struct vxc_buffer *out, char first[CHECK_WHY_SIZE]);
+struct check_selection {
+    uint32_t excluded; /* one bit for each row of vxc_checks to skip */
+    bool needs_sync;   /* caught_up also requires vxc_checks_in_sync() */
+};
 
-/* Whether the node has caught up with its cluster. If not, `why` says what it waits for. */
-bool vxc_checks_started(struct vxc_slice status, char why[CHECK_WHY_SIZE]);
+/* Appends the results of the checks. False: the node is not ready, and `first` is the reason of the
+ * first check that failed. */
+bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
+                      struct check_selection selection, struct vxc_buffer *out,
+                      char first[CHECK_WHY_SIZE]);
+
+/* Whether the node follows its primary so closely that another member can be stopped. If not, `why`
+ * is what it waits for. */
+bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE]);
 
 #endif

@@ -60,8 +60,9 @@ static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error
 }
 
 /* Runs the checks, or sets *why to the reason why the node has no status. */
-static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint32_t excluded,
-                      struct vxc_buffer *checks, struct vxc_error *why)
+static int run_checks(struct vxc_node *n, enum vxc_readiness_format format,
+                      struct check_selection selection, struct vxc_buffer *checks,
+                      struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
     char first[CHECK_WHY_SIZE];
@@ -71,7 +72,7 @@ static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint
                  : vxc_node_probe(n, &status, &delay_s, why);
 
     rv = rv != 0 ? rv : reserve(checks, REPORT_RESERVE, why);
-    if (rv == 0 && !vxc_checks_ready(vxc_buffer_slice(&status), format, excluded, checks, first)) {
+    if (rv == 0 && !vxc_checks_ready(vxc_buffer_slice(&status), format, selection, checks, first)) {
         rv = vxc_error_set(why, VXC_EBUSY, "not ready: %s", first);
     }
     vxc_buffer_free(&status);
@@ -79,18 +80,19 @@ static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint
 }
 
 int vxc_node_report_readiness(struct vxc_node *n, enum vxc_readiness_format format,
-                              const char *exclude, struct vxc_buffer *out, struct vxc_error *err)
+                              const char *exclude, bool needs_sync, struct vxc_buffer *out,
+                              struct vxc_error *err)
 {
     struct vxc_buffer checks = {0};
     struct vxc_error why = {0};
-    uint32_t excluded = 0;
-    int rv = parse_excluded(exclude, &excluded, err);
+    struct check_selection selection = {.needs_sync = needs_sync};
+    int rv = parse_excluded(exclude, &selection.excluded, err);
 
     rv = rv != 0 ? rv : reserve(out, 2 * (size_t)REPORT_RESERVE, err);
     if (rv != 0) {
         return rv;
     }
-    rv = run_checks(n, format, excluded, &checks, &why);
+    rv = run_checks(n, format, selection, &checks, &why);
     if (format == VXC_READINESS_JSON) {
         vxc_buffer_format(out, "{\"state\":\"%s\",\"checks\":[", vxc_state_name(n->state));
     } else if (format == VXC_READINESS_VERBOSE || rv != 0 || n->state != VXC_STATE_SERVING) {
@@ -122,7 +124,7 @@ int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char
                              "invalid readiness format %d; expected an enum vxc_readiness_format",
                              format);
     }
-    rv = vxc_node_report_readiness(n, (enum vxc_readiness_format)format, exclude, &out, err);
+    rv = vxc_node_report_readiness(n, (enum vxc_readiness_format)format, exclude, false, &out, err);
     if ((rv == 0 || rv == VXC_EBUSY) && hand_over(&out, report, err) != 0) {
         rv = VXC_ENOMEM;
     }

@@ -63,7 +63,8 @@ static json_t *render(char **texts, size_t count)
             vxc_status_parse(text, &statuses[i]);
             d.nodes[i].status = &statuses[i];
             vxc_buffer_format(&report, "{\"checks\":[");
-            (void)vxc_checks_ready(text, VXC_READINESS_JSON, 0, &report, why);
+            (void)vxc_checks_ready(text, VXC_READINESS_JSON, (struct check_selection){0}, &report,
+                                   why);
             vxc_buffer_format(&report, "]}");
             (void)json_array_append_new(
                 readiness, json_loadb((const char *)report.data, report.size, 0, NULL));

@@ -119,6 +119,20 @@ check 'it has started only' wait_until "$hang_seconds" answers /startupz 200 sta
 check 'when it has the writes that it missed' site_says 3 ".applied_index >= $missed"
 rm "$work/slow"
 
+# ---- a member that falls behind later ----
+
+member_stop 3
+LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=4000 SLOW_FLUSH_WHILE=$work/slow member_start 3 --admin "$admin"
+check 'a member that has caught up is in sync' wait_until "$hang_seconds" answers '/readyz?in_sync' 200 ready
+touch "$work/slow"
+writer_begin
+check 'but not once it lags' wait_until "$hang_seconds" \
+    answers '/readyz?in_sync&exclude=disk_flushes' 503 'caught_up: the node has not caught up'
+check 'although it may serve clients' wait_until "$hang_seconds" answers '/readyz?exclude=disk_flushes' 200 ready
+writer_end
+rm "$work/slow"
+check 'until it has caught up again' wait_until "$hang_seconds" answers '/readyz?in_sync' 200 ready
+
 # ---- a cluster that a failover has reduced to one member ----
 
 sites_add 4 b 6

@@ -49,8 +49,8 @@ static void expect_report(int code, const char *text)
 {
     struct vxc_buffer out = {0};
 
-    assert_int_equal(vxc_node_report_readiness(place.node, VXC_READINESS_BRIEF, NULL, &out, NULL),
-                     code);
+    assert_int_equal(
+        vxc_node_report_readiness(place.node, VXC_READINESS_BRIEF, NULL, false, &out, NULL), code);
     assert_int_equal(vxc_buffer_put_u8(&out, 0), 0);
     assert_string_equal((const char *)out.data, text);
     vxc_buffer_free(&out);

@@ -123,11 +123,12 @@ static unsigned write_ready(struct admin *a, const struct request *request)
     const enum vxc_readiness_format format = wants_json(request) ? VXC_READINESS_JSON
                                              : is_verbose        ? VXC_READINESS_VERBOSE
                                                                  : VXC_READINESS_BRIEF;
+    const bool needs_sync = request_has_flag(request, "in_sync");
     char excluded[256];
 
     list_excluded(request, excluded, sizeof excluded);
     a->type = format == VXC_READINESS_JSON ? json : plain;
-    return vxc_node_report_readiness(a->node, format, excluded, &a->out, &a->why) == 0
+    return vxc_node_report_readiness(a->node, format, excluded, needs_sync, &a->out, &a->why) == 0
                ? STATUS_OK
                : STATUS_SERVICE_UNAVAILABLE;
 }
@@ -136,12 +137,14 @@ static unsigned write_ready(struct admin *a, const struct request *request)
 static unsigned write_started(struct admin *a, const struct request *request)
 {
     char why[CHECK_WHY_SIZE] = "";
+    struct vxc_status status;
 
     (void)request;
     if (!ask(a)) {
         return say_silent(a);
     }
-    a->has_started = a->has_started || vxc_checks_started(vxc_buffer_slice(&a->status), why);
+    vxc_status_parse(vxc_buffer_slice(&a->status), &status);
+    a->has_started = a->has_started || vxc_checks_in_sync(&status, why);
     say(a, a->has_started ? "started" : "starting: ");
     say(a, why);
     say(a, "\n");

@@ -3,7 +3,7 @@
  *     GET /metrics     Prometheus' text format
  *     GET /livez       is the node starting, or does its loop turn?
  *     GET /readyz      should clients be sent here? ?verbose tells of each check, ?exclude=NAME
- *                      leaves one out
+ *                      leaves one out, and ?in_sync also fails while the node is catching up
  *     GET /startupz    has it caught up with its cluster since it was started?
  *     GET /primaryz    is it the primary?
  *     GET /v1/status   the same as vxc status -o json
