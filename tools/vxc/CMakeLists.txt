@@ -2,9 +2,9 @@
 vxc_layer(cli
     SOURCES
         cert.c cli.c counter.c credentials.c dump.c explain.c export.c help.c installed.c keep.c
-        limit.c map.c member.c member_add.c members.c multimap.c namespace.c node.c offline.c
-        parse.c pending_writes.c replace.c session.c set.c simple.c source.c state_view.c transfer.c
-        txn.c wait.c watch.c
+        limit.c map.c member.c member_add.c member_stop.c members.c multimap.c namespace.c
+        node.c offline.c parse.c pending_writes.c replace.c session.c set.c simple.c source.c
+        state_view.c transfer.c txn.c wait.c watch.c
         check/check.c
         completion/candidates.c completion/completion.c completion/live_names.c
         config/config.c config/config_page.c

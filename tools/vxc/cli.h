@@ -200,8 +200,9 @@ struct vxc_cli_command {
     const char *fields;
     enum vxc_show show;
     bool destructive;
-    bool only_reads; /* with `run`: it accepts --max-staleness */
-    int stop_after;  /* after so many arguments all words are arguments; 0 = never */
+    bool only_reads;     /* with `run`: it accepts --max-staleness */
+    bool uses_namespace; /* although its family has VXC_SCOPE_CLUSTER */
+    int stop_after;      /* after so many arguments all words are arguments; 0 = never */
     int (*run)(struct vxc_cli *cli); /* instead of operation, fields, show */
 };
 

@@ -162,7 +162,9 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
     *nowhere = false;
     switch (cli->family->scope) {
     case VXC_SCOPE_CLUSTER:
-        drop_namespace(cli);
+        if (!cli->command->uses_namespace) {
+            drop_namespace(cli);
+        }
         return 0;
     case VXC_SCOPE_DATA:
         return only_looks(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
