@@ -34,7 +34,9 @@ from_go_module() {
 }
 
 install_helm() {
-    if command -v micromamba >/dev/null; then
+    if [ "${VXC_KUBERNETES:-}" = oldest ]; then
+        install_once helm-3 from_conda_forge kubernetes-helm=3.14.4
+    elif command -v micromamba >/dev/null; then
         install_once helm from_conda_forge kubernetes-helm=4.2.0
     else
         install_once helm from_go_module helm.sh/helm/v3/cmd/helm@v3.12.3 # builds with Debian 12's Go

@@ -338,10 +338,7 @@ quiet deploy vertx-cluster --set storage.class=local,backup.enabled=false
 eventually 'two Kubernetes nodes cannot hold three members' is_unschedulable
 add_node three
 eventually 'three can' has_pods vertx-cluster member 3 --field-selector spec.nodeName!=
-for i in 0 1 2; do
-    quiet kubectl patch pod "vertx-cluster-$i" --subresource status \
-        -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
-done
+for i in 0 1 2; do set_ready "vertx-cluster-$i" True; done
 eventually 'one member can be evicted' evict placement vertx-cluster-0
 rejected 'a second one cannot' 'disruption budget' evict placement vertx-cluster-1
 finish
