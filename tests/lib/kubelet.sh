@@ -50,3 +50,15 @@ probe() {
             .containers[0] | .[$probe].httpGet as $get | .ports[] | select(.name == $get.port) |
             "\($get.scheme)://\($host):\(.containerPort)\($get.path)"' StatefulSet.json)"
 }
+
+# pre_stop NUMBER: runs the preStop hook of StatefulSet.json in that pod, with its output in hook-NUMBER.log.
+pre_stop() {
+    local words
+    mapfile -t words < <(jq -r '.containers[0].lifecycle.preStop.exec.command[]?' StatefulSet.json)
+    [ "${#words[@]}" -eq 0 ] || podman exec "pod-$1" "${words[@]}" >"hook-$1.log" 2>&1
+}
+
+# hook_waits NUMBER: for a member that is down.
+hook_waits() {
+    grep -qs 'waiting for member .*not responding' "hook-$1.log"
+}

@@ -153,6 +153,7 @@ start_pod 3
 start_pod 4
 await_pods 3 4
 for pod in 2 1 0; do
+    check "the hook of pod $pod lets it stop" pre_stop "$pod"
     check "pod $pod stops cleanly" stop_container "pod-$pod"
     equal 'the kernel has limited its memory' 1024Mi "$(limits_of "pod-$pod")"
     check 'the application writes meanwhile' application -n shop counter add restarts 1
@@ -182,6 +183,21 @@ for pod in 2 1 0; do
     await_pods "$pod"
 done
 eventually 'three voters remain' has_voters 3
+
+# ---- a pod is deleted beside a failed one ----
+
+step 'podman kill pod-0'
+pre_stop 2 &
+hook=$!
+eventually 'its hook waits' hook_waits 2
+check 'the application writes meanwhile' application -n shop counter add restarts 1
+check 'and the hook is still waiting' fails process_has_exited "$hook"
+start_pod 0
+check 'until the failed pod is back' wait "$hook"
+stop_container pod-2
+check 'the application writes with that one' application -n shop counter add restarts 1
+start_pod 2
+await_pods 0 1 2
 
 # ---- a pod loses its volume ----
 
@@ -222,7 +238,13 @@ for source in "$source_claim,restore.file=${backup##*/}" "restore.dataClaim=data
 done
 render --set "storage.generation=2,$source_claim,restore.file=typo.snap"
 check 'a mistyped file fails the check' fails run_job restore-check
-step 'podman kill pod-0 pod-1 pod-2'
+step 'podman kill pod-0'
+pre_stop 1 &
+hook=$!
+check 'when a restore deletes all pods, no hook waits for a failed one' eval "pre_stop 2 && wait $hook"
+step 'podman kill pod-2'
+eventually 'without a quorum, no pod is ready' fails probe 1 readiness
+step 'podman kill pod-1'
 
 restore 'standard input' 2 restore.file=- < <(
     wait_until "$hang_seconds" quiet podman exec job-restore vxc version
@@ -271,5 +293,6 @@ release=west render --values west.yaml
 for pod in 0 1; do start_pod "1$pod" "west-vertx-cluster-$pod.west.example"; done
 await_pods 10 11
 eventually 'otherwise its pods join as standbys, with their external addresses' has_standbys
+check "a standby's hook lets it stop" pre_stop 11
 equal 'nothing was OOM-killed' 0 "$(count_oom_kills)"
 finish

@@ -5,6 +5,8 @@
 {{- $backupVolume := include "vxc.backupVolume" . -}}
 {{- $quota := include "vxc.defaultQuota" . -}}
 {{ include "vxc.pod" . }}
+# An hour for the preStop hook, and 30 s for vxcd. A failed probe allows only the latter.
+terminationGracePeriodSeconds: 3630
 {{- $members := dict "matchLabels" (include "vxc.memberLabels" . | fromYaml) | toJson }}
 affinity:
   podAntiAffinity:
@@ -57,21 +59,32 @@ containers:
   ports:
   - {name: client, containerPort: 7400}
   - {name: admin, containerPort: 7402}
+  # The StatefulSet controller stops a pod without checking the others. Images before 0.5.0 lack this command, and
+  # Kubernetes then stops the member immediately.
+  lifecycle:
+    preStop:
+      exec:
+        command: [vxc, member, await-stop, "--endpoints=127.0.0.1:7400", --wait=1h]
   # Passes immediately. Images up to 0.2.0 open the admin port only after they have started.
   startupProbe:
     httpGet: {path: /livez, port: admin, scheme: HTTPS}
     periodSeconds: 2
     timeoutSeconds: 2
     failureThreshold: 1800
+    terminationGracePeriodSeconds: 30
   # Restarts a node whose event loop hangs for a minute.
   livenessProbe:
     httpGet: {path: /livez, port: admin, scheme: HTTPS}
     periodSeconds: 10
     timeoutSeconds: 3
     failureThreshold: 6
+    terminationGracePeriodSeconds: 30
+  # Rollouts and evictions wait for this probe; clients do not. Images before 0.5.0 ignore in_sync.
   readinessProbe:
-    httpGet: {path: /readyz, port: admin, scheme: HTTPS}
+    httpGet: {path: "/readyz?in_sync", port: admin, scheme: HTTPS}
     periodSeconds: 5
+    # Gives clients 10 s to reconnect. minReadySeconds would delay no eviction, and before Kubernetes 1.34 no rollout.
+    successThreshold: 3
     timeoutSeconds: 3
   resources: {{ toJson .Values.resources }}
   volumeMounts:

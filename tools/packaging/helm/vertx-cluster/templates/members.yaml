@@ -47,8 +47,6 @@ spec:
   replicas: {{ if $restoring }}0{{ else }}{{ int .Values.replicas }}{{ end }}
   # No pod becomes ready alone.
   podManagementPolicy: Parallel
-  # Lets a restarted member catch up, and clients reconnect, before the next one stops.
-  minReadySeconds: 10
   selector:
     matchLabels: {{- include "vxc.memberLabels" . | nindent 6 }}
   template:
