@@ -190,6 +190,10 @@ vxc_script(install/static REQUIRES build.static_full LOCK other_release VARIANT 
 vxc_script(install/static_arm64 REQUIRES build.static_full)
 vxc_script(install/chart REQUIRES build.static_full COST 300 TIMEOUT 1800)
 vxc_script(install/chart_gitops COST 120 TIMEOUT 1800)
+vxc_script(install/chart_rollout COST 120 TIMEOUT 1800)
+vxc_script(install/chart_rollout COST 120 TIMEOUT 1800 VARIANT oldest ENV VXC_KUBERNETES=oldest)
+vxc_script(install/chart_rollout COST 120 TIMEOUT 1800 VARIANT max_unavailable
+    ENV VXC_KUBERNETES_GATES=MaxUnavailableStatefulSet=true)
 vxc_script(install/fresh_machine SERIAL TIMEOUT 3600 VARIANT debian12 ARGS bookworm root)
 vxc_script(install/fresh_machine SERIAL TIMEOUT 3600 VARIANT debian13 ARGS trixie sudo)
 vxc_script(install/install_fetched SERIAL TIMEOUT 1800)

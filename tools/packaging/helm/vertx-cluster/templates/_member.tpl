@@ -109,3 +109,19 @@ volumes:
 - {name: {{ $backupVolume }}, persistentVolumeClaim: {claimName: {{ quote $backup.sharedClaim }}}}
 {{- end }}
 {{- end -}}
+
+{{/* Identifies the pod template. As an annotation of each pod, it shows whether an upgrade would replace that pod. */}}
+{{- define "vxc.memberRevision" -}}
+{{- $metadata := include "vxc.podMetadata" (list . "member") | fromYaml -}}
+{{ include "vxc.memberSpec" . | fromYaml | list $metadata | toJson | sha256sum | trunc 16 }}
+{{- end -}}
+
+{{/* The commands that keep the controller from replacing pods, and that let it continue. */}}
+{{- define "vxc.pauseRollout" -}}
+kubectl -n {{ .Release.Namespace }} patch statefulset {{ include "vxc.name" . }} -p '
+{{- `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}` }}'
+{{- end -}}
+
+{{- define "vxc.resumeRollout" -}}
+kubectl -n {{ .Release.Namespace }} patch statefulset {{ include "vxc.name" . }} -p '{"spec":{"updateStrategy":null}}'
+{{- end -}}

@@ -73,3 +73,39 @@
     {{- end }}
   {{- end }}
 {{- end }}
+
+{{- /*
+The controller replaces outdated pods from the highest ordinal down, and waits only for the pods that it has passed. So
+it would stop a ready pod although one with a lower ordinal is not ready. Without a quorum, no pod is ready.
+*/}}
+{{- $revision := include "vxc.memberRevision" . }}
+{{- $spec := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" dict }}
+{{- if and (ne (dig "template" "metadata" "annotations" "vertx-cluster/revision" "" $spec) $revision)
+           (ne (dig "updateStrategy" "type" "" $spec) "OnDelete") (not (include "vxc.restoring" .)) }}
+  {{- $unready := list }}
+  {{- $blocking := list }}
+  {{- range until $replicas }}
+    {{- $podName := printf "%s-%d" $name . }}
+    {{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+    {{- $isReady := false }}
+    {{- range dig "status" "conditions" list $pod }}
+      {{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) }}
+    {{- end }}
+    {{- if or (not $isReady) (dig "metadata" "deletionTimestamp" "" $pod) }}
+      {{- $unready = append $unready $podName }}
+    {{- else if ne (dig "metadata" "annotations" "vertx-cluster/revision" "" $pod) $revision }}
+      {{- $blocking = $unready }}
+    {{- end }}
+  {{- end }}
+  {{- with join " " $blocking }}
+    {{- $kubectl := print "kubectl -n " $.Release.Namespace }}
+    {{- $remedy := list "Wait until they are ready, or repair them with this upgrade:"
+        (include "vxc.pauseRollout" $) "(repeat the upgrade)"
+        (print $kubectl " delete pod --grace-period=30 " .)
+        "(wait until they are ready; if they fail again, return to the second step)"
+        (include "vxc.resumeRollout" $) | join "\n  " }}
+    {{- fail (printf "this upgrade would stop a healthy member while these pods are not ready: %s\n%s\n%s" .
+        (empty $spec | ternary "First recreate the StatefulSet: upgrade with the pods' chart and settings." $remedy)
+        "See Repair a failing member in docs/operators/kubernetes.md.") }}
+  {{- end }}
+{{- end }}

@@ -47,10 +47,16 @@ spec:
   replicas: {{ if $restoring }}0{{ else }}{{ int .Values.replicas }}{{ end }}
   # No pod becomes ready alone.
   podManagementPolicy: Parallel
+  {{- /*
+  updateStrategy is left to the operator, who patches it for a repair. A value could not switch it to OnDelete, because
+  server-side apply keeps the defaulted rollingUpdate, which is then invalid.
+  */}}
   selector:
     matchLabels: {{- include "vxc.memberLabels" . | nindent 6 }}
   template:
-    metadata: {{- include "vxc.podMetadata" (list . "member") | nindent 6 }}
+    {{- $metadata := include "vxc.podMetadata" (list . "member") | fromYaml }}
+    {{- $_ := set $metadata.annotations "vertx-cluster/revision" (include "vxc.memberRevision" .) }}
+    metadata: {{- toYaml $metadata | nindent 6 }}
     spec: {{- include "vxc.memberSpec" . | nindent 6 }}
   volumeClaimTemplates:
   - metadata: {name: {{ include "vxc.dataVolume" . }}}
