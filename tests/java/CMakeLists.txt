@@ -111,6 +111,8 @@ vxc_add_test(java.embedded.restricted TIER full COST 20 ${embedded} tests/java/e
 vxc_add_test(java.embedded.machines TIER full COST 30 ${embedded} tests/java/embedded/machines)
 vxc_add_test(java.embedded.statefulset TIER packaging COST 240 SLOTS 3 TIMEOUT 1800
     REQUIRES build.engine ${embedded} tests/java/embedded/statefulset)
+vxc_add_test(java.embedded.statefulset.oldest TIER packaging COST 240 SLOTS 3 TIMEOUT 1800 ENV VXC_KUBERNETES=oldest
+    REQUIRES build.engine ${embedded} tests/java/embedded/statefulset)
 vxc_add_test(java.embedded.runtimes TIER packaging COST 60 ${embedded} tests/java/embedded/runtimes)
 foreach(test wine wine-limits wine-junit) # beside other tests, a JVM under Wine can take a minute to start
     vxc_add_test(java.embedded.${test} TIER packaging COST 120 SERIAL ${embedded} tests/java/embedded/${test})

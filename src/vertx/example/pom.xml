@@ -113,6 +113,22 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- vxc, for the preStop hook in statefulset.yaml. The activation is that of the parent's profile. -->
+    <profile>
+      <id>cli</id>
+      <activation>
+        <file><exists>${basedir}/../../../build/packages/static</exists></file>
+        <property><name>!skipEmbedded</name></property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.bop</groupId>
+          <artifactId>vxc-cli</artifactId>
+          <version>${project.version}</version>
+          <scope>runtime</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- With -DskipEmbedded, the application needs a separate vxcd. -->
     <profile>
       <id>separate-server</id>

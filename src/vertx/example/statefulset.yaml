@@ -27,16 +27,15 @@ spec:
   replicas: 3
   # No pod becomes ready alone, so the default policy would never start the second.
   podManagementPolicy: Parallel
-  # Lets the other applications reconnect before the next member stops.
-  minReadySeconds: 10
   selector:
     matchLabels: {app: example}
   template:
     metadata:
       labels: {app: example}
     spec:
-      # On SIGTERM the application calls vertx.close(), which leaves the cluster and then stops vxcd.
-      terminationGracePeriodSeconds: 30
+      # An hour for the preStop hook, and 30 s after SIGTERM: the application calls vertx.close(), which leaves the
+      # cluster and then stops vxcd. A failed probe allows only the latter.
+      terminationGracePeriodSeconds: 3630
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -76,6 +75,13 @@ spec:
         ports:
         - {name: http, containerPort: 8080}
         - {name: vxcd, containerPort: 7400}
+        # The StatefulSet controller stops a pod without checking the others. This runs vxc from io.bop:vxc-cli, which
+        # waits while another member is down or catching up.
+        lifecycle:
+          preStop:
+            exec:
+              command: [java, -Xmx32m, -cp, /app/example.jar, io.bop.vxc.cli.Main,
+                        member, await-stop, "--endpoints=127.0.0.1:7400", --wait=1h]
         # The HTTP port is closed while the application waits for the other members. A restart would delay the quorum,
         # so this probe never gives up.
         startupProbe:
@@ -89,10 +95,14 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 3
           failureThreshold: 6
-        # ClusterHealthCheck, which includes this pod's member.
+          terminationGracePeriodSeconds: 30
+        # ClusterHealthCheck, which fails until this pod's member has caught up.
         readinessProbe:
           httpGet: {path: /readyz, port: http}
           periodSeconds: 5
+          # Gives the other applications 10 s to reconnect. minReadySeconds would delay no eviction, and before
+          # Kubernetes 1.34 no rollout.
+          successThreshold: 3
           timeoutSeconds: 3
         # For the heap, the rest of the JVM, and vxcd, whose default is a quarter of the heap.
         resources:
