@@ -187,7 +187,7 @@ both_exit() { # STATUS LINES [FLAG…]
     local environment=(data node-id) # set by the image, and assigned by discovery
     diff <(vxc config default -o json | jq -r '.[].option' | sort) <({
         jq -r '.properties.config.properties | keys[]' "$chart/values.schema.json"
-        grep -oP '^ +- .*?--\K[a-z][a-z-]*' "$chart/templates/members.yaml"
+        grep -oP '^ +- .*?--\K[a-z][a-z-]*' "$chart/templates/_member.tpl"
         printf '%s\n' "${omitted[@]}" "${environment[@]}"
     } | sort -u)
 }
