@@ -1,5 +1,5 @@
 /* The memory that a process may use: the lowest limit that the machine or a cgroup (version 1 or 2)
- * reports. Each call reads a few files in /proc and /sys, so it sees a changed limit. Any thread. */
+ * reports. Each call reads a few files in /proc and /sys, and so sees changes. Any thread. */
 #ifndef VXC_BASE_MEMORY_LIMIT_H
 #define VXC_BASE_MEMORY_LIMIT_H
 
@@ -21,8 +21,7 @@ struct vxc_memory_limit {
 /* For the calling process. */
 struct vxc_memory_limit vxc_memory_limit_get(void);
 
-/* For the process `pid`, or 0 for the caller. `root` precedes every path; it is "" except in tests.
- */
+/* For the process `pid`, or 0 for the caller. Tests put `root` before every path. */
 struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid);
 
 /* From now on, vxc_memory_limit_get() returns at most `bytes` while a limit may be hidden. Like the

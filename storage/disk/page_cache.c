@@ -26,8 +26,7 @@ struct pages {
     size_t first, end;
 };
 
-/* The remaining quarter is for programs, kernel memory, the windows of passes, and a growing heap.
- */
+/* The remaining quarter is for programs, kernel memory, windows and growing heaps. */
 struct vxc_page_cache vxc_page_cache_measure(void)
 {
     const struct vxc_memory_limit limit = vxc_memory_limit_get();
@@ -57,8 +56,8 @@ static struct pages pages_of(const struct vxc_cache_window *w, const void *addre
         (size_t)vxc_min_u64((to + w->page_size - 1) / w->page_size, w->page_count)};
 }
 
-/* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. If the kernel
- * does not report them, there are none. */
+/* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. If the
+ * kernel does not report them, there are none. */
 static size_t find_uncached(struct vxc_cache_window *w, struct pages range, uint8_t state,
                             void (*on_page)(struct vxc_cache_window *w, size_t page, uint8_t state))
 {
