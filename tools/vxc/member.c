@@ -24,7 +24,7 @@ int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text)
                               : vxc_cli_fail_code(cli, code, text);
 }
 
-void vxc_member_pause_until(struct vxc_cli *cli, uint64_t until_ms)
+static void pause_until(struct vxc_cli *cli, uint64_t until_ms)
 {
     for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
         (void)vxc_cli_poll(cli, -1, (int64_t)(until_ms - now));
@@ -49,7 +49,7 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
             break;
         }
         vxc_cli_detail(cli, "%s", cli->kept.message);
-        vxc_member_pause_until(cli, vxc_clock_now_ms() + AGAIN_MS);
+        pause_until(cli, vxc_clock_now_ms() + AGAIN_MS);
     }
     *reply = cli->kept;
     return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
@@ -87,7 +87,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
         if (doubts == 0) {
             return;
         }
-        vxc_member_pause_until(cli, vxc_clock_now_ms() + CONTACT_POLL_MS);
+        pause_until(cli, vxc_clock_now_ms() + CONTACT_POLL_MS);
     }
 }
 
@@ -442,11 +442,13 @@ const struct vxc_cli_command vxc_member_commands[] = {
     {.name = "await-stop",
      .arguments = "",
      .help = "wait until a member can be stopped safely",
-     .details = "Waits while another voter than the one at -e is down, catching up or being "
-                "stopped first. It does not stop the member.\n"
-                "It does not wait if the member is a standby or the only voter, if it has had no "
-                "primary for 5 s plus four election timeouts, or if this command also runs for all "
-                "other voters that are up.",
+     .details =
+         "Waits while another voter than the one at -e is down, catching up or being "
+         "stopped first. It does not stop the member, but after a success, other members regard it "
+         "as stopping until it restarts, or for up to 20 s.\n"
+         "It does not wait if the member is a standby or the only voter, if it has had no "
+         "primary for 5 s plus four election timeouts, or if this command also runs for all "
+         "other voters that are up. It fails if the member does not respond for the same time.",
      .example = "vxc member await-stop -e 127.0.0.1:7400 --wait 1h",
      .option_help = VXC_OPTION_HELP(
          {VXC_OPTION_WAIT, "exit 124 after TIME; default: wait indefinitely"},

@@ -21,9 +21,6 @@ int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text);
 /* Warns if a voter in this site is the first one outside the active site. */
 void vxc_member_warn_about_site(const struct vxc_members *members, const char *site);
 
-/* Sleeps, and keeps the connection alive meanwhile. */
-void vxc_member_pause_until(struct vxc_cli *cli, uint64_t until_ms);
-
 int vxc_run_member_add(struct vxc_cli *cli);
 int vxc_run_member_await_stop(struct vxc_cli *cli);
 

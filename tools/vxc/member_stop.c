@@ -4,8 +4,9 @@
  *
  * The command announces the stop by opening a session that is named after the node's start id. The
  * other members' commands read these announcements to take turns, and to recognize that the whole
- * cluster is shutting down. The session is left to expire, so that it covers the time until the
- * node has exited; the next process has another start id. */
+ * cluster is shutting down. A command that gives up closes its session. One that succeeds leaves it
+ * to expire, so that it covers the time until the node has exited; the next process has another
+ * start id. */
 #include "tools/vxc/member.h"
 
 #include "base/clock.h"
@@ -18,6 +19,8 @@
 #include "tools/vxc/site/topology.h"
 
 #include <inttypes.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
 
 #define ANNOUNCEMENT "vxc member await-stop " /* and the start id */
 
@@ -154,8 +157,10 @@ static const char *obstacle(const struct survey *s, const struct vxc_census_row 
     const uint64_t its_turn = s->announced[row - s->census.rows];
     const uint64_t own_turn = s->announced[s->own - s->census.rows];
 
-    /* A node that is behind does not queue, because the earlier one is waiting for it. */
-    return its_turn != 0 && its_turn < own_turn && vxc_checks_in_sync(s->own->parsed, why)
+    /* A node that is behind does not queue, because the earlier one is waiting for it. One whose
+     * announcement has expired comes last. */
+    return its_turn != 0 && (own_turn == 0 || its_turn < own_turn) &&
+                   vxc_checks_in_sync(s->own->parsed, why)
                ? "it is being stopped first"
                : NULL;
 }
@@ -203,7 +208,8 @@ static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
         vxc_clock_now_ms() - w->served_ms > OUTAGE_MS + OUTAGE_ELECTIONS * w->election_ms;
 
     if (own == NULL) {
-        (void)snprintf(w->reason, sizeof w->reason, "a response from %s", s->own->address);
+        (void)snprintf(w->reason, sizeof w->reason, "a response from %s: %s", s->own->address,
+                       s->own->err.text);
         return is_outage || s->own->err.code == VXC_EDENIED
                    ? vxc_cli_fail_code(cli, s->own->err.code, s->own->err.text)
                    : WAIT;
@@ -238,14 +244,53 @@ static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
     return rv;
 }
 
-int vxc_run_member_await_stop(struct vxc_cli *cli)
+/* Returns the number of a signal that ends the pause, or 0. */
+static int pause_for_poll(struct vxc_cli *cli, int signals)
+{
+    const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
+    struct signalfd_siginfo info;
+
+    for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
+        if (vxc_cli_poll(cli, signals, (int64_t)(until_ms - now)) &&
+            read(signals, &info, sizeof info) > 0) {
+            return (int)info.ssi_signo;
+        }
+    }
+    return 0;
+}
+
+/* Returns an exit status. */
+static int await_turn(struct vxc_cli *cli, uint64_t wait_ms, int signals)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
     struct waiter w = {.served_ms = start_ms, .election_ms = vxc_status_election_ms(NULL)};
     char reported[REASON_SIZE] = "";
+    int rv;
+
+    while ((rv = poll_cluster(cli, &w)) == WAIT) {
+        if (vxc_clock_now_ms() - start_ms >= wait_ms) {
+            return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "still waiting for %s", w.reason);
+        }
+        if (strcmp(reported, w.reason) != 0) {
+            vxc_cli_say(cli, "waiting for %s", w.reason);
+            memcpy(reported, w.reason, sizeof reported);
+        }
+        const int number = pause_for_poll(cli, signals);
+
+        if (number != 0) {
+            return VXC_EXIT_SIGNAL + number;
+        }
+    }
+    return rv;
+}
+
+int vxc_run_member_await_stop(struct vxc_cli *cli)
+{
     uint64_t wait_ms;
+    int signals = -1;
     int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, UINT64_MAX, &wait_ms);
 
+    rv = rv != 0 ? rv : vxc_cli_signals(cli, 0, &signals);
     rv = rv != 0 ? rv : vxc_cli_client(cli);
     if (rv != 0) {
         return rv;
@@ -255,15 +300,9 @@ int vxc_run_member_await_stop(struct vxc_cli *cli)
                             "several endpoints are set; select the member with -e HOST:PORT");
     }
     vxc_client_close_grace(cli->client, 0);
-    while ((rv = poll_cluster(cli, &w)) == WAIT) {
-        if (vxc_clock_now_ms() - start_ms >= wait_ms) {
-            return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "still waiting for %s", w.reason);
-        }
-        if (strcmp(reported, w.reason) != 0) {
-            vxc_cli_say(cli, "waiting for %s", w.reason);
-            memcpy(reported, w.reason, sizeof reported);
-        }
-        vxc_member_pause_until(cli, vxc_clock_now_ms() + POLL_MS);
+    rv = await_turn(cli, wait_ms, signals);
+    if (rv != VXC_EXIT_DONE && vxc_client_session(cli->client) != 0) {
+        (void)vxc_client_session_close(cli->client); /* otherwise it expires */
     }
     return rv;
 }

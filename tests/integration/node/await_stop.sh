@@ -88,6 +88,15 @@ equal '--wait limits the time' '124 1' "$? $(grep -c 'still waiting for member 1
 hook_start 3 -n other --wait 2s
 check 'announcements in another namespace do not count' exits 3 124
 
+# ---- a command that gives up withdraws its announcement ----
+
+kill "${hooks[2]}"
+check 'the waiting command is interrupted' exits 2 143
+hook_start 3 --wait 1s
+check 'so the last voter waits' exits 3 124
+hook_start 2
+check 'and its timeout does not release the other one' waits 2 'member 1 .*not responding'
+
 # ---- all that are up are stopped ----
 
 check 'the last voter to be asked may stop' may_stop 3
