@@ -24,11 +24,16 @@ int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text)
                               : vxc_cli_fail_code(cli, code, text);
 }
 
-static void pause_until(struct vxc_cli *cli, uint64_t until_ms)
+bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms)
 {
+    const uint64_t until_ms = vxc_clock_now_ms() + ms;
+
     for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
-        (void)vxc_cli_poll(cli, -1, (int64_t)(until_ms - now));
+        if (vxc_cli_poll(cli, fd, (int64_t)(until_ms - now))) {
+            return true;
+        }
     }
+    return false;
 }
 
 /* A new primary is not ready for a change at once, and there is one change at a time. Both pass, so
@@ -49,7 +54,7 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
             break;
         }
         vxc_cli_detail(cli, "%s", cli->kept.message);
-        pause_until(cli, vxc_clock_now_ms() + AGAIN_MS);
+        (void)vxc_member_pause(cli, -1, AGAIN_MS);
     }
     *reply = cli->kept;
     return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
@@ -87,7 +92,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
         if (doubts == 0) {
             return;
         }
-        pause_until(cli, vxc_clock_now_ms() + CONTACT_POLL_MS);
+        (void)vxc_member_pause(cli, -1, CONTACT_POLL_MS);
     }
 }
 

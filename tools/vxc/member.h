@@ -4,6 +4,9 @@
 
 #include "tools/vxc/members.h"
 
+/* Serves the connection for `ms`. True as soon as the descriptor (-1 = none) is readable. */
+bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms);
+
 /* Asks for a change, again while the cluster is busy, until --timeout; 0 or an exit status, said.
  * What the reply points to lives until the next call. */
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,

@@ -247,16 +247,11 @@ static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
 /* Returns the number of a signal that ends the pause, or 0. */
 static int pause_for_poll(struct vxc_cli *cli, int signals)
 {
-    const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
     struct signalfd_siginfo info;
 
-    for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
-        if (vxc_cli_poll(cli, signals, (int64_t)(until_ms - now)) &&
-            read(signals, &info, sizeof info) > 0) {
-            return (int)info.ssi_signo;
-        }
-    }
-    return 0;
+    return vxc_member_pause(cli, signals, POLL_MS) && read(signals, &info, sizeof info) > 0
+               ? (int)info.ssi_signo
+               : 0;
 }
 
 /* Returns an exit status. */
