@@ -39,6 +39,29 @@ struct vxc_page_cache vxc_page_cache_measure(void)
                                        capacity - vxc_min_u64(limit.mapped_bytes, capacity)};
 }
 
+/* The kernel drops no page that is mapped. */
+static void drop_range(struct vxc_mapped_file file, uint64_t offset, uint64_t size)
+{
+    (void)madvise((void *)(uintptr_t)(file.map + offset), (size_t)size, MADV_DONTNEED);
+    (void)posix_fadvise(file.fd, (off_t)offset, (off_t)size, POSIX_FADV_DONTNEED);
+}
+
+/* The kernel caches what one call writes as a unit (a large folio), which only MADV_PAGEOUT splits.
+ * That advice ignores pages that are not mapped, and needs Linux 5.4. */
+void vxc_page_cache_drop(struct vxc_mapped_file file, uint64_t offset, uint64_t size)
+{
+    const uint64_t page_size = (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t end = vxc_min_u64(offset + size, file.size) / page_size * page_size;
+    const uint64_t step = CALL_PAGES_MAX * page_size;
+
+    for (uint64_t at = (offset + page_size - 1) / page_size * page_size; at < end; at += step) {
+        const uint64_t part = vxc_min_u64(step, end - at);
+
+        (void)madvise((void *)(uintptr_t)(file.map + at), (size_t)part, MADV_PAGEOUT);
+        drop_range(file, at, part);
+    }
+}
+
 static void *address_of(const struct vxc_cache_window *w, size_t page)
 {
     return (void *)((uintptr_t)w->file.map + (uintptr_t)(page * w->page_size));
@@ -106,15 +129,10 @@ void vxc_cache_window_open(struct vxc_cache_window *w, struct vxc_mapped_file fi
 
 /* ---- dropping pages ---- */
 
-/* The kernel drops no page that is mapped. */
 static void drop(struct vxc_cache_window *w, size_t first, size_t count)
 {
-    const size_t size = (size_t)(count * w->page_size);
-
     memset(w->pages + first, OUTSIDE, count);
-    (void)madvise(address_of(w, first), size, MADV_DONTNEED); /* advice only */
-    (void)posix_fadvise(w->file.fd, (off_t)(first * w->page_size), (off_t)size,
-                        POSIX_FADV_DONTNEED);
+    drop_range(w->file, first * w->page_size, count * w->page_size);
 }
 
 static void drop_all(struct vxc_cache_window *w, uint8_t state)

@@ -28,6 +28,9 @@ struct vxc_mapped_file {
     uint64_t size;      /* bytes */
 };
 
+/* Drops the whole pages of a range, except those outside the map. */
+void vxc_page_cache_drop(struct vxc_mapped_file file, uint64_t offset, uint64_t size);
+
 /* All zeros is a closed window, which only prefetches. */
 struct vxc_cache_window {
     bool fits;           /* the whole file can stay cached */

@@ -4,7 +4,11 @@
  * larger file needs MADV_RANDOM, or each page fault would read many unrelated neighbors. Since
  * Linux 6.4, accesses through such a mapping do not count as use, so any other file would displace
  * the working set. Reads through the descriptor do count, so the loop thread then repeats its reads
- * that way. */
+ * that way.
+ *
+ * A commit writes each changed page to a new place. The kernel would keep the old page, which was
+ * in use, and evict the new one. Old pages accumulate while a snapshot prevents their reuse, so in
+ * a larger file they are dropped. */
 #include "storage/state/store_internal.h"
 
 #include "base/check.h"
@@ -61,6 +65,26 @@ void vxc_store_update_advice(struct vxc_store *store)
 {
     if (has_working_set(store) && vxc_clock_now_ms() - store->writer.advised_ms >= ADVISE_MS) {
         advise(store);
+    }
+}
+
+static void drop_run(void *data, struct vxc_lmdb_run run)
+{
+    const struct vxc_store *store = data;
+
+    vxc_page_cache_drop(store->file, run.first * store->page_size, run.count * store->page_size);
+}
+
+/* A commit must not wait for a process that was stopped with the reader mutex. */
+void vxc_store_drop_freed(struct vxc_store *store)
+{
+    MDB_txn *txn;
+
+    if (atomic_load_explicit(&store->marks_reads, memory_order_relaxed) &&
+        vxc_lmdb_lock_holder(vxc_lmdb_lock_of(store->env), VXC_LMDB_READER_MUTEX) == 0 &&
+        vxc_lmdb_begin(store->env, MDB_RDONLY, &txn) == 0) {
+        vxc_lmdb_visit_last_freed(txn, drop_run, store);
+        mdb_txn_abort(txn);
     }
 }
 

@@ -591,6 +591,7 @@ static int begin(struct commit *c, struct vxc_store *store)
 
     *c = (struct commit){
         .store = store, .sums = store->writer.sums, .garbage_left = store->writer.garbage_left};
+    vxc_store_drop_freed(store);
     (void)pthread_mutex_lock(&store->gate);
     errno = 0; /* see name_of_failure */
     rc = vxc_lmdb_begin(store->env, 0, &c->txn);

@@ -267,6 +267,9 @@ void vxc_store_free_cursors(struct vxc_store *store);
 void vxc_store_open_cache(struct vxc_store *store);
 /* Storage thread: follows changes of the file size and of the available memory. */
 void vxc_store_update_advice(struct vxc_store *store);
+/* Storage thread: drops the pages that the last commit freed. Call it before the next one, when the
+ * loop thread no longer reads them. */
+void vxc_store_drop_freed(struct vxc_store *store);
 /* Loop thread: a request has read this value from the map. */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 

@@ -117,6 +117,32 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
     return 0;
 }
 
+/* A record lists its pages in descending order. */
+void vxc_lmdb_visit_last_freed(MDB_txn *txn, void (*on_run)(void *data, struct vxc_lmdb_run run),
+                               void *data)
+{
+    uint64_t txnid = mdb_txn_id(txn);
+    MDB_val key = {sizeof txnid, &txnid}, value;
+    struct vxc_pages_list list = {0};
+    MDB_cursor *cursor;
+
+    if (mdb_cursor_open(txn, FREE_DBI, &cursor) != 0) {
+        return;
+    }
+    if (mdb_cursor_get(cursor, &key, &value, MDB_SET) == 0) {
+        (void)vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list);
+    }
+    for (uint64_t left = list.count; left > 0;) {
+        struct vxc_lmdb_run run = {vxc_pages_list_at(&list, --left), 1};
+
+        for (; left > 0 && vxc_pages_list_at(&list, left - 1) == run.first + run.count; left--) {
+            run.count++;
+        }
+        on_run(data, run);
+    }
+    mdb_cursor_close(cursor);
+}
+
 /* The first page from `page` on that is free, or that is not; set->pages if there is none. */
 static uint64_t find_page(const struct vxc_lmdb_free_set *set, uint64_t page, bool is_free)
 {

@@ -25,7 +25,7 @@ reads_again_at_most() {
     check "$2: at most $1% of the working set is read again ($percent%)" test $percent -le "$1"
 }
 
-# survives WHAT COMMAND…: no request uses the working set meanwhile, which is the hardest case.
+# survives WHAT COMMAND…: no request reads the working set meanwhile, which is the hardest case.
 survives() {
     local before
     use_hot_set
@@ -54,6 +54,19 @@ stays_beside_other_files() {
 {
     discarding() {
         "$@" >/dev/null
+    }
+
+    # Each round rewrites about a tenth of the working set's pages.
+    snapshot_beside_writes() {
+        local saver
+        vxc -q snapshot save "$work/snapshot-2" &
+        saver=$!
+        while kill -0 "$saver" 2>/dev/null; do
+            PATH=${PATH#*:} vxc -q --timeout "${hang_seconds}s" bench --op map-put --no-fill --keys "$HOT_KEYS" \
+                --value-size "$VALUE_SIZE" --pipeline 16 --count $((HOT_KEYS / 30)) >/dev/null || return
+            PATH=${PATH#*:} vxc -q --timeout "${hang_seconds}s" status --checkpoint >/dev/null || return
+        done
+        wait "$saver"
     }
 
     catch_up() {
@@ -108,6 +121,7 @@ rm -r "$work/1"
 
 refill $((5 * HOT_KEYS)) 100 # a file of about three times the limit
 survives 'a snapshot' vxc -q snapshot save "$work/snapshot"
+survives 'a snapshot beside writes' snapshot_beside_writes
 survives 'the verification of the snapshot' discarding vxc snapshot verify "$work/snapshot"
 survives 'a dump beside the node, with its verification' discarding vxc dump --data "$work/1"
 survives 'a restart, with its verification' restart

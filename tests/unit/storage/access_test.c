@@ -9,6 +9,7 @@
 
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 
 enum { ROWS = 16384, HOT_ROWS = 512, SMALL = 900, LARGE = 3000, SCATTERING_COMMITS = 64 };
@@ -378,6 +379,50 @@ static void reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps(void
     assert_true(bytes_marked_by_gets() >= HOT_ROWS * SMALL);
 }
 
+static uint64_t count_file_pages(void)
+{
+    struct stat file;
+
+    assert_int_equal(stat(f.file, &file), 0);
+    return (uint64_t)file.st_size / f.page_size;
+}
+
+/* The snapshot prevents the reuse of pages, so each commit appends another version of the rows.
+ * Their first version is scattered over pages that were written, and cached, together. */
+static void only_the_current_version_of_rewritten_rows_stays_cached(void **state)
+{
+    enum { COMMITS = 4 };
+    struct vxc_store_copy copy;
+    struct rusage now;
+
+    (void)state;
+    fill(1);
+    vxc_store_close(f.store);
+    open_store();
+    const uint64_t pages_before = f.pages = count_file_pages();
+    const uint64_t cached_before = cached_bytes();
+
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
+    for (size_t commit = 0; commit < COMMITS; commit++) {
+        for (size_t i = 0; i < HOT_ROWS; i++) {
+            changes[i] = (struct vxc_store_change){.db = VXC_DB_MAPS,
+                                                   .key = vxc_slice(keys[i], sizeof keys[i]),
+                                                   .value = vxc_slice(zeros, SMALL)};
+        }
+        commit_map(HOT_ROWS, false);
+    }
+    commit_map(0, false);
+    f.pages = count_file_pages();
+    const uint64_t version_bytes = (f.pages - pages_before) * f.page_size / COMMITS;
+
+    assert_in_range(cached_bytes(), 1, cached_before + version_bytes / 2);
+    vxc_store_copy_end(&copy);
+    assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
+    get_rows(HOT_ROWS);
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    assert_in_range(now.ru_majflt - f.before.ru_majflt, 0, HOT_ROWS / 50);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -392,6 +437,7 @@ int main(void)
         CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
         CASE(a_verification_fills_the_spare_memory),
         CASE(reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps),
+        CASE(only_the_current_version_of_rewritten_rows_stays_cached),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
