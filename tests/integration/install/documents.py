@@ -147,6 +147,12 @@ def difference(shown: list[str], printed: list[str], goes_on: bool) -> str | Non
 
 # ---- a shell, as a reader has one ----
 
+def group_is_running(group: int) -> bool:
+    """A killed process keeps its ports until its last thread has exited."""
+    threads = subprocess.check_output(["ps", "-eLo", "pgid=,state="], text=True).splitlines()
+    return any(int(number) == group and state != "Z" for number, state in map(str.split, threads))
+
+
 class Shell:
     def __init__(self, folder: Path, notes: Path, programs: Path) -> None:
         self.folder, self.notes, self.count = folder, notes, 0
@@ -213,6 +219,8 @@ class Shell:
     def end(self) -> None:
         os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
+        while group_is_running(self.process.pid):
+            time.sleep(0.02)
         for other in self.others:
             other.kill()
             other.wait()
