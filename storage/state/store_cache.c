@@ -7,8 +7,8 @@
  * that way.
  *
  * A commit writes each changed page to a new place. The kernel would keep the old page, which was
- * in use, and evict the new one. Old pages accumulate while a snapshot prevents their reuse, so in
- * a larger file they are dropped. */
+ * in use, and evict the new one, above all if that overwrites a page that has long been cached. So
+ * the free pages of a larger file are dropped. They accumulate during a snapshot. */
 #include "storage/state/store_internal.h"
 
 #include "base/check.h"
@@ -46,6 +46,7 @@ void vxc_store_open_cache(struct vxc_store *store)
 {
     store->file = (struct vxc_mapped_file){.fd = -1};
     store->marked_page = 0;
+    store->writer.undropped_txnid = 0;
     atomic_store(&store->marks_reads, false);
     if (store->db_known[VXC_DB_META]) {
         store->file = vxc_lmdb_find_data_map(store->reader, store->dbis[VXC_DB_META]);
@@ -83,7 +84,10 @@ void vxc_store_drop_freed(struct vxc_store *store)
     if (atomic_load_explicit(&store->marks_reads, memory_order_relaxed) &&
         vxc_lmdb_lock_holder(vxc_lmdb_lock_of(store->env), VXC_LMDB_READER_MUTEX) == 0 &&
         vxc_lmdb_begin(store->env, MDB_RDONLY, &txn) == 0) {
-        vxc_lmdb_visit_last_freed(txn, drop_run, store);
+        /* A failure only leaves pages cached. */
+        (void)vxc_lmdb_visit_free(txn, store->writer.undropped_txnid,
+                                  (struct vxc_lmdb_run_visitor){drop_run, store});
+        store->writer.undropped_txnid = mdb_txn_id(txn) + 1;
         mdb_txn_abort(txn);
     }
 }

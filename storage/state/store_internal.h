@@ -56,6 +56,7 @@ struct vxc_store_writer {
     uint64_t applied_index;      /* of the last LMDB commit */
     uint64_t readers_checked_us; /* when dead readers were last looked for */
     uint64_t advised_ms;         /* when the map last got its advice */
+    uint64_t undropped_txnid;    /* the first whose freed pages may still be cached */
     uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
     uint64_t much_ms;            /* when a transaction last left much */
     uint64_t paused_us;          /* by the running commit */
@@ -267,8 +268,8 @@ void vxc_store_free_cursors(struct vxc_store *store);
 void vxc_store_open_cache(struct vxc_store *store);
 /* Storage thread: follows changes of the file size and of the available memory. */
 void vxc_store_update_advice(struct vxc_store *store);
-/* Storage thread: drops the pages that the last commit freed. Call it before the next one, when the
- * loop thread no longer reads them. */
+/* Storage thread: drops the pages that earlier commits have freed. Call it before a commit, when
+ * the loop thread no longer reads them. */
 void vxc_store_drop_freed(struct vxc_store *store);
 /* Loop thread: a request has read this value from the map. */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value);

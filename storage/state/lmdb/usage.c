@@ -51,16 +51,13 @@ uint64_t vxc_lmdb_meta_offset(MDB_txn *txn)
 /* ---- the free list ---- */
 
 /* A set without bits only counts. */
-static int add_record(struct vxc_lmdb_free_set *set, MDB_val value)
+static int add_record(void *data, const struct vxc_pages_list *list)
 {
-    struct vxc_pages_list list;
+    struct vxc_lmdb_free_set *set = data;
 
-    if (!vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list)) {
-        return MDB_CORRUPTED;
-    }
-    set->count += list.count;
-    for (uint64_t i = 0; set->bits != NULL && i < list.count; i++) {
-        const uint64_t page = vxc_pages_list_at(&list, i);
+    set->count += list->count;
+    for (uint64_t i = 0; set->bits != NULL && i < list->count; i++) {
+        const uint64_t page = vxc_pages_list_at(list, i);
 
         if (page >= set->pages) {
             return MDB_CORRUPTED;
@@ -71,7 +68,7 @@ static int add_record(struct vxc_lmdb_free_set *set, MDB_val value)
 }
 
 static int walk(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
-                struct vxc_lmdb_free_set *set)
+                int (*on_record)(void *data, const struct vxc_pages_list *list), void *data)
 {
     MDB_val key = {sizeof first_txnid, &first_txnid};
     MDB_val value;
@@ -84,7 +81,11 @@ static int walk(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
     rc = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     while (rc == 0 && key.mv_size == sizeof final_txnid &&
            vxc_load_u64(key.mv_data) <= final_txnid) {
-        rc = add_record(set, value);
+        struct vxc_pages_list list;
+
+        rc = vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list)
+                 ? on_record(data, &list)
+                 : MDB_CORRUPTED;
         rc = rc != 0 ? rc : mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
     }
     mdb_cursor_close(cursor);
@@ -94,7 +95,7 @@ static int walk(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count)
 {
     struct vxc_lmdb_free_set set = {0};
-    const int rc = walk(txn, first_txnid, UINT64_MAX, &set);
+    const int rc = walk(txn, first_txnid, UINT64_MAX, add_record, &set);
 
     if (rc == 0) {
         *count = set.count;
@@ -108,7 +109,7 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
     int rc;
 
     found.bits = vxc_calloc((size_t)(found.pages / WORD_BITS + 1), sizeof *found.bits);
-    rc = found.bits == NULL ? ENOMEM : walk(txn, 0, final_txnid, &found);
+    rc = found.bits == NULL ? ENOMEM : walk(txn, 0, final_txnid, add_record, &found);
     if (rc != 0) {
         vxc_lmdb_free_set_deinit(&found);
         return rc;
@@ -118,29 +119,24 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
 }
 
 /* A record lists its pages in descending order. */
-void vxc_lmdb_visit_last_freed(MDB_txn *txn, void (*on_run)(void *data, struct vxc_lmdb_run run),
-                               void *data)
+static int visit_record(void *data, const struct vxc_pages_list *list)
 {
-    uint64_t txnid = mdb_txn_id(txn);
-    MDB_val key = {sizeof txnid, &txnid}, value;
-    struct vxc_pages_list list = {0};
-    MDB_cursor *cursor;
+    const struct vxc_lmdb_run_visitor *visitor = data;
 
-    if (mdb_cursor_open(txn, FREE_DBI, &cursor) != 0) {
-        return;
-    }
-    if (mdb_cursor_get(cursor, &key, &value, MDB_SET) == 0) {
-        (void)vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list);
-    }
-    for (uint64_t left = list.count; left > 0;) {
-        struct vxc_lmdb_run run = {vxc_pages_list_at(&list, --left), 1};
+    for (uint64_t left = list->count; left > 0;) {
+        struct vxc_lmdb_run run = {vxc_pages_list_at(list, --left), 1};
 
-        for (; left > 0 && vxc_pages_list_at(&list, left - 1) == run.first + run.count; left--) {
+        for (; left > 0 && vxc_pages_list_at(list, left - 1) == run.first + run.count; left--) {
             run.count++;
         }
-        on_run(data, run);
+        visitor->on_run(visitor->data, run);
     }
-    mdb_cursor_close(cursor);
+    return 0;
+}
+
+int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor)
+{
+    return walk(txn, first_txnid, UINT64_MAX, visit_record, &visitor);
 }
 
 /* The first page from `page` on that is free, or that is not; set->pages if there is none. */

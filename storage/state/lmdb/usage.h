@@ -34,12 +34,15 @@ struct vxc_lmdb_run {
     uint64_t first, count; /* pages */
 };
 
+struct vxc_lmdb_run_visitor {
+    void (*on_run)(void *data, struct vxc_lmdb_run run);
+    void *data;
+};
+
 /* Counts the pages in the records from `first_txnid` on. */
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count);
-
-/* Calls `on_run` for the pages that the last commit freed, if their record can be read. */
-void vxc_lmdb_visit_last_freed(MDB_txn *txn, void (*on_run)(void *data, struct vxc_lmdb_run run),
-                               void *data);
+/* Visits those pages. The runs are not checked against the size of the file. */
+int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor);
 
 /* Merges the records up to and including `final_txnid`. */
 int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_free_set *set);

@@ -56,17 +56,24 @@ stays_beside_other_files() {
         "$@" >/dev/null
     }
 
-    # Each round rewrites about a tenth of the working set's pages.
-    snapshot_beside_writes() {
-        local saver
-        vxc -q snapshot save "$work/snapshot-2" &
-        saver=$!
-        while kill -0 "$saver" 2>/dev/null; do
-            PATH=${PATH#*:} vxc -q --timeout "${hang_seconds}s" bench --op map-put --no-fill --keys "$HOT_KEYS" \
+    # rewrite ROUNDS: each changes about a tenth of the working set's pages. Many more than 20 during a snapshot would
+    # double the file, and a compaction would then replace it.
+    rewrite() {
+        local PATH=${PATH#*:} # outside the cgroup
+        for _ in $(seq "$1"); do
+            vxc -q --timeout "${hang_seconds}s" bench --op map-put --no-fill --keys "$HOT_KEYS" \
                 --value-size "$VALUE_SIZE" --pipeline 16 --count $((HOT_KEYS / 30)) >/dev/null || return
-            PATH=${PATH#*:} vxc -q --timeout "${hang_seconds}s" status --checkpoint >/dev/null || return
+            vxc -q --timeout "${hang_seconds}s" status --checkpoint >/dev/null || return
         done
-        wait "$saver"
+    }
+
+    snapshot_after_writes() {
+        rewrite 8 && vxc -q snapshot save "$work/snapshot"
+    }
+
+    snapshot_beside_writes() {
+        vxc -q snapshot save "$work/snapshot-2" &
+        rewrite 20 && wait $!
     }
 
     catch_up() {
@@ -120,7 +127,7 @@ rm -r "$work/1"
 # ---- a larger state ----
 
 refill $((5 * HOT_KEYS)) 100 # a file of about three times the limit
-survives 'a snapshot' vxc -q snapshot save "$work/snapshot"
+survives 'a snapshot after writes' snapshot_after_writes
 survives 'a snapshot beside writes' snapshot_beside_writes
 survives 'the verification of the snapshot' discarding vxc snapshot verify "$work/snapshot"
 survives 'a dump beside the node, with its verification' discarding vxc dump --data "$work/1"
