@@ -228,7 +228,10 @@ enum vxc_request_flags {
     /* Send `value` without copying it, also on retries. It must remain unchanged until the reply.
      * Small values and values in a transaction are copied anyway. vxc_client_call() always
      * borrows. */
-    VXC_REQUEST_BORROW = 4
+    VXC_REQUEST_BORROW = 4,
+    /* For VXC_CALL_SNAPSHOT_BEGIN: the caller reads in order and does not wait for `ready`, so the
+     * node needs no disk space. A read discards the bytes before its offset. */
+    VXC_REQUEST_STREAM = 8
 };
 
 enum vxc_failover_flags {

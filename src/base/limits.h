@@ -545,9 +545,11 @@
 /* ---- snapshots ---- */
 #define VXC_SNAPSHOT_READ_SIZE_MAX (1u * VXC_MIB) /* bytes per request: a turn stays short */
 #define VXC_SNAPSHOT_IDLE_MS       60000u /* nobody asked for it so long: its room is given back */
-/* A finished snapshot delays the next for this long, so that the disk usually holds one image. */
+/* Memory between the writer and the reader of a snapshot: twice the requests in flight. */
+#define VXC_SNAPSHOT_BUFFER_BYTES (8ull * VXC_MIB)
+/* A snapshot that only waits for its reader delays the next for this long in total. */
 #define VXC_SNAPSHOT_EXCLUSIVE_MS 5000u
-/* Snapshots that are being read at once; each holds an image on the data disk. */
+/* Snapshots that are being read at once; each holds a thread, and a commit or a file. */
 #define VXC_SNAPSHOTS_MAX 4u
 /* A snapshot that was not read for this long is dropped if another needs its slot or disk space. */
 #define VXC_SNAPSHOT_STALLED_MS 10000u

@@ -238,9 +238,10 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
          kind == VXC_KIND_PEER_MEMBERS)) {
         return VXC_EKIND;
     }
-    /* to a client's message a missing field is zero; a node says all of them */
+    /* A peer must send every field, except one that older releases do not have. */
     if (vxc_message_decode(layout, payload, &m) != 0 ||
-        payload.size < vxc_message_payload_size(&m)) {
+        payload.size + (kind == VXC_KIND_PEER_IMAGE ? sizeof m.peer_image.state_bytes : 0) <
+            vxc_message_payload_size(&m)) {
         return VXC_EPROTO;
     }
     memset(out, 0, sizeof *out);

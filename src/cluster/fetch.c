@@ -6,33 +6,23 @@
 #include "base/order.h"
 #include "base/site.h"
 #include "base/thread.h"
-#include "storage/disk/disk.h"
-#include "storage/image/image_arrival.h"
-#include "storage/image/image_folder.h"
+#include "storage/image/receiver.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
-    LOOK_MS = 50, /* between looks at the thread */
-    /* Requested beyond what the thread has written back. It lasts a fast disk for LOOK_MS. */
-    DIRTY_BYTES_MAX = 32 * VXC_MIB,
+    LOOK_MS = 50,                       /* between checks of the thread */
+    THROTTLED_MS = 2,                   /* the same while the next request waits for it */
     VERIFY_BYTES_PER_MS_MIN = 8 * 1024, /* a slower verification is taken to hang */
 };
 
 struct vxc_fetch {
     struct vxc_fetch_options options;
     char *folder;
-    char *part;        /* folder/image.part */
-    char *origin_path; /* folder/image.source: whose it is */
-    char *unpacked;    /* folder/state */
 
     enum vxc_fetch_state state;
     uint64_t peer;
@@ -43,38 +33,31 @@ struct vxc_fetch {
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
     uint64_t began_ms;
     uint64_t heard_ms;   /* when the peer last said something about it */
-    uint64_t arrived_ms; /* when the file was complete */
+    uint64_t arrived_ms; /* when the last piece did */
     uint64_t asked_ms;   /* when it was last asked without an answer since */
 
-    uint64_t image; /* the peer's name for it */
-    struct vxc_image_arrival arrival;
+    uint64_t image;       /* the peer's name for it */
+    uint64_t file_bytes;  /* 0 = it is streamed, and ends with an empty piece */
+    uint64_t state_bytes; /* an estimate; 0 from a released peer */
     uint64_t asked_to;    /* pieces up to here are asked for */
     bool throttled;       /* none is outstanding, because the thread is behind */
     uint64_t refused_at;  /* where damage was met last … */
     uint32_t refusals;    /* … and how often there */
     uint64_t again_total; /* pieces that were asked for again */
-    uint64_t resumed_at;  /* bytes that a former life had got */
+    uint64_t resumed_at;  /* the offset at which this transfer continued an earlier one */
     uint64_t left_ms; /* when files of a former life go, if nobody wants them; 0 = there are none */
 
     struct vxc_error err;
     int told;          /* the failure that was logged last; 0 = none since an image was there … */
     uint64_t quiet_ms; /* … and until when the same one is not */
-    struct vxc_image_info info;
 
-    /* shared with the thread; what is neither locked nor atomic is its own until `finished` */
+    /* Shared with the thread, which runs while there is a spool. */
     pthread_t thread;
-    bool running;
-    pthread_mutex_t lock;
-    pthread_cond_t more; /* bytes, or `canceled` */
-    uint64_t arrived;    /* bytes of the file that can be read; under `lock` */
-    bool canceled;       /* under `lock` */
-    atomic_bool finished;
+    struct vxc_receiver receiver; /* the thread's until `finished`, except for the spool */
+    atomic_bool canceled, finished;
     _Atomic uint64_t activity;
-    _Atomic uint64_t unpacked_bytes; /* of the file, including the chunk that is awaited */
-    int part_fd;
-    struct vxc_disk_trickle trickle;
-    int code;
-    struct vxc_error code_err;
+    _Atomic uint64_t unpacked_bytes;
+    struct vxc_error thread_err;
 };
 
 static uint64_t now_ms(const struct vxc_fetch *f)
@@ -82,101 +65,147 @@ static uint64_t now_ms(const struct vxc_fetch *f)
     return vxc_clock_ms(f->options.clock);
 }
 
+/* ---- the thread ---- */
+
+static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+{
+    struct vxc_fetch *f = data;
+
+    (void)total;
+    f->activity += step != VXC_IMAGE_WALKING; /* a verification that hangs is polled too */
+    if (step == VXC_IMAGE_EXTRACTING) {
+        f->unpacked_bytes = done;
+    }
+    return !f->canceled;
+}
+
+/* A member of this site may have applied entries that a failover has discarded. */
+static int check_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error *err)
+{
+    if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
+        return vxc_error_set(err, VXC_ENOTFOUND,
+                             "the snapshot ends in term %" PRIu64
+                             ", but the primary announced term %" PRIu64,
+                             term, f->site_term);
+    }
+    return 0;
+}
+
+static int check_header(void *data, const struct vxc_image_info *info, struct vxc_error *err)
+{
+    const struct vxc_fetch *f = data;
+
+    if (!f->any_cluster && memcmp(info->cluster_id, f->cluster_id, sizeof f->cluster_id) != 0) {
+        return vxc_error_set(err, VXC_EFOREIGN, "the snapshot belongs to a different cluster");
+    }
+    if (info->applied_index < f->index || info->applied_term == 0 ||
+        info->configuration_size == 0 || info->configuration_index > info->applied_index) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "the snapshot ends at entry %" PRIu64 ", but entry %" PRIu64
+                             " or later is required",
+                             info->applied_index, f->index);
+    }
+    return check_term(f, info->applied_term, err);
+}
+
+static void *receive(void *data)
+{
+    struct vxc_fetch *f = data;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-fetch");
+    vxc_thread_stand_back(); /* votes and heartbeats come first */
+    f->thread_err.code = vxc_receiver_run(&f->receiver, &f->thread_err);
+    f->finished = true;
+    return NULL;
+}
+
+static int start(struct vxc_fetch *f)
+{
+    int rc;
+
+    f->canceled = f->finished = false;
+    f->unpacked_bytes = f->receiver.info.raw_bytes;
+    f->receiver.spool = vxc_spool_create(f->receiver.position.offset);
+    if (f->receiver.spool == NULL) {
+        return vxc_error_set(&f->err, VXC_ENOMEM, "out of memory");
+    }
+    rc = vxc_thread_create(&f->thread, receive, f);
+    if (rc != 0) {
+        vxc_spool_free(f->receiver.spool, NULL);
+        f->receiver.spool = NULL;
+        return vxc_error_set(&f->err, vxc_error_from_errno(rc),
+                             "cannot start a thread to unpack the snapshot");
+    }
+    return 0;
+}
+
+static void stop(struct vxc_fetch *f)
+{
+    if (f->receiver.spool != NULL) {
+        f->canceled = true;
+        vxc_spool_close(f->receiver.spool);
+        (void)pthread_join(f->thread, NULL); /* fails for no thread of ours */
+        vxc_spool_free(f->receiver.spool, NULL);
+        f->receiver.spool = NULL;
+    }
+}
+
+/* ---- creation and teardown ---- */
+
 int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch **fetch,
                      struct vxc_error *err)
 {
     struct vxc_fetch *f = vxc_calloc(1, sizeof *f);
 
-    if (f == NULL) {
+    if (f == NULL || (f->folder = vxc_strdup(options->folder)) == NULL) {
+        vxc_free(f);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    (void)pthread_mutex_init(&f->lock, NULL); /* with defaults neither fails */
-    (void)pthread_cond_init(&f->more, NULL);
     f->options = *options;
-    f->arrival.fd = -1;
-    f->folder = vxc_strdup(options->folder);
-    f->part = vxc_format("%s/image.part", options->folder);
-    f->origin_path = vxc_format("%s/image.source", options->folder);
-    f->unpacked = vxc_format("%s/state", options->folder);
-    if (f->folder == NULL || f->part == NULL || f->origin_path == NULL || f->unpacked == NULL) {
-        vxc_fetch_free(f);
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    if (access(f->part, F_OK) == 0) {
+    f->receiver.directory = f->folder;
+    f->receiver.progress = (struct vxc_image_progress){.data = f, .on_progress = on_progress};
+    f->receiver.check_header = check_header;
+    if (access(f->folder, F_OK) == 0) {
         f->left_ms = now_ms(f) + VXC_SNAPSHOT_IDLE_MS; /* the peer keeps its own no longer either */
     }
     *fetch = f;
     return 0;
 }
 
-static void leave(struct vxc_fetch *f);
+void vxc_fetch_end(struct vxc_fetch *f)
+{
+    stop(f);
+    /* The transfer from the primary that a restart interrupted may still resume. */
+    if (f->site_term == 0 || f->left_ms == 0) {
+        vxc_receiver_remove(f->folder);
+    }
+    f->state = VXC_FETCH_NONE;
+    f->peer = 0;
+}
 
 void vxc_fetch_free(struct vxc_fetch *f)
 {
     if (f == NULL) {
         return;
     }
-    if (f->state == VXC_FETCH_READY || f->state == VXC_FETCH_FAILED) {
-        vxc_fetch_end(f);
-    } else if (f->state != VXC_FETCH_NONE) {
-        leave(f);
+    stop(f);
+    vxc_receiver_load(&f->receiver);
+    if (f->state != VXC_FETCH_NONE && f->receiver.position.offset == 0) {
+        vxc_receiver_remove(f->folder);
     }
     vxc_free(f->folder);
-    vxc_free(f->part);
-    vxc_free(f->origin_path);
-    vxc_free(f->unpacked);
-    (void)pthread_cond_destroy(&f->more);
-    (void)pthread_mutex_destroy(&f->lock);
     vxc_free(f);
-}
-
-/* ---- its end ---- */
-
-static void remove_files(const struct vxc_fetch *f)
-{
-    if (f->site_term != 0 && f->left_ms != 0) {
-        return; /* the transfer from the primary that a restart interrupted may still resume */
-    }
-    vxc_image_remove_folder(
-        f->unpacked); /* all of it as far as it goes; a start removes the rest */
-    (void)unlink(f->origin_path);
-    (void)unlink(f->part);
-    (void)rmdir(f->folder);
-}
-
-static void join(struct vxc_fetch *f)
-{
-    if (f->running) {
-        (void)pthread_join(f->thread, NULL); /* fails for no thread of ours */
-        f->running = false;
-    }
-}
-
-/* Tells the thread how much of the file there is, or that no more comes. */
-static void tell_thread(struct vxc_fetch *f, uint64_t arrived, bool canceled)
-{
-    (void)pthread_mutex_lock(&f->lock);
-    f->arrived = arrived;
-    f->canceled = canceled;
-    (void)pthread_cond_signal(&f->more);
-    (void)pthread_mutex_unlock(&f->lock);
-}
-
-static void stop(struct vxc_fetch *f)
-{
-    tell_thread(f, 0, true);
-    join(f);
-    vxc_image_arrival_end(&f->arrival);
 }
 
 static void fail(struct vxc_fetch *f)
 {
+    const uint64_t peer = f->peer;
     const bool is_routine =
         f->site_term != 0 && f->state == VXC_FETCH_ASKING && f->err.code == VXC_ENOTFOUND;
 
+    vxc_fetch_end(f);
     f->state = VXC_FETCH_FAILED;
-    stop(f);
-    remove_files(f);
+    f->peer = peer;
     if (!is_routine && (f->err.code != f->told || now_ms(f) >= f->quiet_ms)) {
         vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_FAILED,
                          "peer=%" PRIu64 " why=\"%s\"", f->peer, f->err.text);
@@ -185,69 +214,52 @@ static void fail(struct vxc_fetch *f)
     }
 }
 
-/* The node ends in the middle: what has arrived stays for its next life. */
-static void leave(struct vxc_fetch *f)
-{
-    stop(f);
-    vxc_image_remove_folder(f->unpacked);
-    (void)rmdir(f->folder); /* if nothing has arrived */
-}
+/* ---- requests ---- */
 
-void vxc_fetch_end(struct vxc_fetch *f)
-{
-    stop(f);
-    remove_files(f);
-    f->state = VXC_FETCH_NONE;
-    f->peer = 0;
-}
-
-/* ---- asking ---- */
-
-static void ask_for_image(struct vxc_fetch *f)
+/* The peer continues the snapshot `image` from `offset` if it can. */
+static void send_want(struct vxc_fetch *f, uint64_t image, uint64_t offset)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_WANT};
 
-    m.peer_image_want.index = f->index;
+    m.peer_image_want = (struct vxc_msg_peer_image_want){
+        .index = f->index, .stream = true, .image = image, .offset = offset};
     (void)f->options.send(f->options.data, f->peer, &m); /* it is sent again until it is heard */
     f->asked_ms = now_ms(f);
 }
 
-/* The thread writes back one new byte for each that it unpacks. A resumed transfer must not wait
- * until it has unpacked the old ones, because the peer drops a snapshot that nobody reads. */
-static uint64_t write_back_offset(const struct vxc_fetch *f)
+static void ask_for_image(struct vxc_fetch *f)
 {
-    return f->resumed_at + f->unpacked_bytes;
+    stop(f);
+    f->state = VXC_FETCH_ASKING;
+    vxc_receiver_load(&f->receiver);
+    send_want(f, f->receiver.position.image, f->receiver.position.offset);
 }
 
-static bool may_ask(const struct vxc_fetch *f)
-{
-    return f->asked_to < write_back_offset(f) + DIRTY_BYTES_MAX;
-}
-
+/* A piece must fit into the spools of both nodes, which begin at what the thread has stored. */
 static void ask_for_pieces(struct vxc_fetch *f)
 {
+    const struct vxc_spool_range range = vxc_spool_range(f->receiver.spool);
     const uint64_t window = (uint64_t)VXC_PEER_IMAGE_INFLIGHT * VXC_PEER_IMAGE_READ_SIZE;
-    const uint64_t next = vxc_image_arrival_next(&f->arrival);
+    const uint64_t end = f->file_bytes != 0 ? f->file_bytes : UINT64_MAX;
 
     f->throttled = false;
-    if (f->asked_to < next) {
-        f->asked_to = next;
-    }
-    while (f->asked_to < f->arrival.file_bytes && f->asked_to < next + window && may_ask(f)) {
-        uint64_t left = f->arrival.file_bytes - f->asked_to;
-        uint32_t size = left < VXC_PEER_IMAGE_READ_SIZE ? (uint32_t)left : VXC_PEER_IMAGE_READ_SIZE;
+    f->asked_to = vxc_max_u64(f->asked_to, range.end);
+    while (f->asked_to < vxc_min_u64(end, range.end + window) &&
+           f->asked_to + VXC_PEER_IMAGE_READ_SIZE <= range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
         struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
 
-        m.peer_image_read.image = f->image;
-        m.peer_image_read.offset = f->asked_to;
-        m.peer_image_read.size = size;
+        m.peer_image_read = (struct vxc_msg_peer_image_read){
+            .image = f->image,
+            .offset = f->asked_to,
+            .size = (uint32_t)vxc_min_u64(end - f->asked_to, VXC_PEER_IMAGE_READ_SIZE),
+            .stored = range.begin};
         if (f->options.send(f->options.data, f->peer, &m) != 0) {
             return; /* asked again in a while */
         }
-        f->asked_to += size;
+        f->asked_to += m.peer_image_read.size;
         f->asked_ms = now_ms(f);
     }
-    f->throttled = f->asked_to == next;
+    f->throttled = f->asked_to == range.end;
 }
 
 void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_t term,
@@ -256,7 +268,6 @@ void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_
     if (f->state != VXC_FETCH_NONE) {
         vxc_fetch_end(f);
     }
-    f->state = VXC_FETCH_ASKING;
     f->peer = peer;
     f->index = index;
     f->site_term = term;
@@ -265,7 +276,7 @@ void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_
         memcpy(f->cluster_id, cluster_id, sizeof f->cluster_id);
     }
     f->began_ms = f->heard_ms = f->progress_ms = now_ms(f);
-    f->again_total = 0;
+    f->again_total = f->refusals = 0;
     f->err = (struct vxc_error){0};
     if (f->told == 0 || now_ms(f) >= f->quiet_ms) {
         vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_WANTED,
@@ -274,154 +285,64 @@ void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_
     ask_for_image(f);
 }
 
-/* ---- what the peer says ---- */
+/* ---- responses ---- */
 
-/* The file of this very image that a former life has begun, or a new one. */
-static int open_arrival(struct vxc_fetch *f, const struct vxc_msg_peer_image *image)
+static void end_stream(struct vxc_fetch *f)
 {
-    const struct vxc_image_origin origin = {.peer = f->peer,
-                                            .image = image->image,
-                                            .file_bytes = image->file_bytes,
-                                            .index = image->index};
-    int rv;
-
-    if (vxc_image_origin_is(f->origin_path, &origin) &&
-        vxc_image_arrival_resume(f->part, image->file_bytes, &f->arrival, &f->err) == 0) {
-        return 0;
-    }
-    f->err = (struct vxc_error){0};
-    (void)unlink(f->origin_path); /* first: a file never has the note of another one beside it */
-    rv = vxc_image_arrival_begin(f->part, image->file_bytes, &f->arrival, &f->err);
-    return rv != 0 ? rv : vxc_image_origin_write(f->origin_path, &origin, &f->err);
-}
-
-static int begin_to_fetch(struct vxc_fetch *f, const struct vxc_msg_peer_image *image)
-{
-    stop(f); /* of another image */
-    if (mkdir(f->folder, 0700) != 0 && errno != EEXIST) {
-        return vxc_error_set(&f->err, vxc_error_from_errno(errno), "%s: create: %s", f->folder,
-                             strerror(errno));
-    }
-    f->image = image->image;
-    f->asked_to = 0;
-    f->refused_at = UINT64_MAX;
-    f->refusals = 0;
-    f->resumed_at = 0;
-    f->unpacked_bytes = 0;
-    f->left_ms = 0;
-    return open_arrival(f, image);
-}
-
-/* A member of this site may have applied entries that a failover has discarded. */
-static int check_term(struct vxc_fetch *f, uint64_t term)
-{
-    if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
-        return vxc_error_set(&f->err, VXC_ENOTFOUND,
-                             "the snapshot ends in term %" PRIu64
-                             ", but the primary announced term %" PRIu64,
-                             term, f->site_term);
-    }
-    return 0;
+    vxc_spool_close(f->receiver.spool);
+    f->state = VXC_FETCH_CHECKING;
+    f->arrived_ms = now_ms(f);
 }
 
 static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image)
 {
+    struct vxc_receiver_position *position = &f->receiver.position;
     const bool fetching = f->state == VXC_FETCH_FETCHING;
+    const uint64_t bytes = image->file_bytes != 0 ? image->file_bytes : image->state_bytes;
 
     if (image->term != 0 || image->image == 0 || image->index < f->index ||
         (fetching && image->image == f->image) || (!fetching && f->state != VXC_FETCH_ASKING)) {
         return; /* an announcement to the engine, or nothing new */
     }
-    if (check_term(f, image->index_term) != 0 || begin_to_fetch(f, image) != 0) {
+    stop(f);
+    if (position->peer != f->peer || position->image != image->image) {
+        *position = (struct vxc_receiver_position){.peer = f->peer, .image = image->image};
+        f->receiver.info.raw_bytes = 0;
+    }
+    f->image = image->image;
+    f->file_bytes = image->file_bytes;
+    f->state_bytes = image->state_bytes;
+    f->asked_to = f->resumed_at = position->offset;
+    if (check_term(f, image->index_term, &f->err) != 0 || start(f) != 0) {
         fail(f);
         return;
     }
     f->state = VXC_FETCH_FETCHING;
+    f->left_ms = 0;
     vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_BEGUN,
                      "peer=%" PRIu64 " image=%" PRIu64 " index=%" PRIu64 " bytes=%" PRIu64, f->peer,
-                     f->image, image->index, image->file_bytes);
-    if (!f->arrival.again) {
-        ask_for_pieces(f);
+                     f->image, image->index, bytes);
+    if (f->resumed_at != 0) {
+        vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_RESUMED,
+                         "peer=%" PRIu64 " image=%" PRIu64 " at=%" PRIu64 " bytes=%" PRIu64,
+                         f->peer, f->image, f->resumed_at, bytes);
     }
-}
-
-/* What the header says decides whether it is worth while to fetch the rest. */
-static int check_header(struct vxc_fetch *f)
-{
-    const struct vxc_image_info *info = &f->arrival.info;
-
-    if (!f->any_cluster && memcmp(info->cluster_id, f->cluster_id, sizeof f->cluster_id) != 0) {
-        return vxc_error_set(&f->err, VXC_EFOREIGN, "the snapshot belongs to a different cluster");
-    }
-    if (info->applied_index < f->index || info->applied_term == 0 ||
-        info->configuration_size == 0 || info->configuration_index > info->applied_index) {
-        return vxc_error_set(&f->err, VXC_ECORRUPT,
-                             "the snapshot ends at entry %" PRIu64 ", but entry %" PRIu64
-                             " or later is required",
-                             info->applied_index, f->index);
-    }
-    return check_term(f, info->applied_term);
-}
-
-/* Damage is asked for again, but not for ever in one place. */
-static void refuse(struct vxc_fetch *f, int code)
-{
-    f->refusals = f->arrival.good == f->refused_at ? f->refusals + 1 : 1;
-    f->refused_at = f->arrival.good;
-    vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_PIECE_REFUSED,
-                     "peer=%" PRIu64 " offset=%" PRIu64 " why=\"%s\"", f->peer, f->arrival.good,
-                     f->err.text);
-    if (code == VXC_ECORRUPT && f->options.on_corrupt != NULL) {
-        f->options.on_corrupt(f->options.data);
-    }
-    if (code != VXC_ECORRUPT || f->refusals >= VXC_PEER_IMAGE_REFUSALS_MAX) {
-        fail(f);
-        return;
-    }
-    f->asked_to = f->arrival.good;
-    f->again_total++;
     ask_for_pieces(f);
 }
 
-static void go_on_unpacking(struct vxc_fetch *f);
-
-/* A part of a turn: the file of a former life is looked through. */
-static void look_again(struct vxc_fetch *f)
+/* Ignores a piece that was requested twice, or not at all. */
+static void on_piece(struct vxc_fetch *f, uint64_t offset, struct vxc_slice piece)
 {
-    if (vxc_image_arrival_look(&f->arrival, &f->err) != 0 ||
-        (!f->arrival.again && f->arrival.good > 0 && check_header(f) != 0)) {
-        fail(f);
-        return;
-    }
-    if (f->arrival.again) {
-        return;
-    }
-    f->resumed_at = f->arrival.good;
-    f->heard_ms = f->asked_ms = now_ms(f); /* nothing was asked meanwhile */
-    vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_RESUMED,
-                     "peer=%" PRIu64 " image=%" PRIu64 " at=%" PRIu64 " bytes=%" PRIu64, f->peer,
-                     f->image, f->resumed_at, f->arrival.file_bytes);
-    go_on_unpacking(f);
-    if (f->state == VXC_FETCH_FETCHING) {
-        ask_for_pieces(f);
-    }
-}
+    const struct vxc_spool_range range = vxc_spool_range(f->receiver.spool);
+    const uint64_t end = offset + piece.size;
 
-static void on_piece(struct vxc_fetch *f, struct vxc_slice piece)
-{
-    const bool had_header = f->arrival.good > 0;
-    int rv = vxc_image_arrival_take(&f->arrival, piece, &f->err);
-
-    if (rv != 0) {
-        refuse(f, rv);
+    if (offset != range.end || end > range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
         return;
     }
-    if (!had_header && f->arrival.good > 0 && check_header(f) != 0) {
-        fail(f);
-        return;
-    }
-    go_on_unpacking(f);
-    if (f->state == VXC_FETCH_FETCHING) {
+    (void)vxc_spool_put(f->receiver.spool, piece.data, piece.size, NULL); /* it fits */
+    if (f->file_bytes != 0 ? end >= f->file_bytes : piece.size == 0) {
+        end_stream(f);
+    } else {
         f->asked_ms = now_ms(f); /* the rest is on its way */
         ask_for_pieces(f);
     }
@@ -441,7 +362,7 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
         }
         return; /* busy: it is being made */
     }
-    if (f->state != VXC_FETCH_FETCHING || bytes->image != f->image || f->arrival.again) {
+    if (f->state != VXC_FETCH_FETCHING || bytes->image != f->image) {
         return;
     }
     if (bytes->code == VXC_EBUSY) {
@@ -455,9 +376,7 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
         fail(f);
         return;
     }
-    if (bytes->offset == vxc_image_arrival_next(&f->arrival) && bytes->bytes.size != 0) {
-        on_piece(f, bytes->bytes);
-    } /* else it was asked for twice, or before damage was met */
+    on_piece(f, bytes->offset, bytes->bytes);
 }
 
 void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_message *message)
@@ -477,123 +396,50 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
     }
 }
 
-/* ---- the thread ---- */
+/* ---- turns ---- */
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+/* A corrupt chunk is requested again, but not indefinitely. */
+static bool refuse(struct vxc_fetch *f)
 {
-    struct vxc_fetch *f = data;
-    bool canceled;
+    const uint64_t offset = f->receiver.position.offset;
 
-    (void)done;
-    (void)total;
-    f->activity += step != VXC_IMAGE_WALKING; /* a verification that hangs is polled too */
-    (void)pthread_mutex_lock(&f->lock);
-    canceled = f->canceled;
-    (void)pthread_mutex_unlock(&f->lock);
-    return !canceled;
-}
-
-static bool await(void *data, uint64_t size)
-{
-    struct vxc_fetch *f = data;
-    uint64_t end;
-    bool canceled;
-
-    f->unpacked_bytes = size;
-    (void)pthread_mutex_lock(&f->lock);
-    while (!f->canceled && f->arrived < size) {
-        (void)pthread_cond_wait(&f->more, &f->lock);
+    f->refusals = offset == f->refused_at ? f->refusals + 1 : 1;
+    f->refused_at = offset;
+    f->again_total++;
+    vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_PIECE_REFUSED,
+                     "peer=%" PRIu64 " offset=%" PRIu64 " why=\"%s\"", f->peer, offset,
+                     f->thread_err.text);
+    if (f->options.on_corrupt != NULL) {
+        f->options.on_corrupt(f->options.data);
     }
-    canceled = f->canceled;
-    end = vxc_min_u64(f->arrived, write_back_offset(f));
-    (void)pthread_mutex_unlock(&f->lock);
-    /* Not the last page: the loop appends to it, and could have to wait for its write. A failure
-     * matters only if data is lost, which the checksums detect. */
-    (void)vxc_disk_trickle(&f->trickle, f->part_fd, end - end % VXC_LOG_BLOCK_SIZE);
-    return !canceled;
-}
-
-static void *unpack_and_walk(void *data)
-{
-    struct vxc_fetch *f = data;
-    const struct vxc_image_progress progress = {
-        .data = f, .on_progress = on_progress, .await = await};
-
-    (void)pthread_setname_np(pthread_self(), "vxc-fetch"); /* for people who look at threads */
-    vxc_thread_stand_back();                               /* votes and heartbeats come first */
-    f->part_fd = open(f->part, O_RDWR | O_CLOEXEC);
-    f->trickle = vxc_disk_trickle_temporary();
-    f->code = vxc_image_extract(f->part, f->unpacked, &progress, &f->info, &f->code_err);
-    if (f->code == 0) {
-        f->code = vxc_image_check_state(f->unpacked, &f->info, &progress, &f->code_err);
-    }
-    if (on_progress(f, VXC_IMAGE_WALKING, 0, 0)) {
-        (void)unlink(f->origin_path);
-        (void)unlink(f->part); /* here: the loop cannot spare the time that a large file takes */
-    }
-    if (f->part_fd >= 0) {
-        vxc_disk_release(f->part_fd, NULL);
-    }
-    atomic_store(&f->finished, true);
-    return NULL;
-}
-
-static void begin_to_unpack(struct vxc_fetch *f)
-{
-    int rc;
-
-    vxc_image_remove_folder(f->unpacked); /* of a fetch before */
-    f->code_err = (struct vxc_error){0};
-    atomic_store(&f->finished, false);
-    rc = vxc_thread_create(&f->thread, unpack_and_walk, f);
-    if (rc != 0) {
-        (void)vxc_error_set(&f->err, vxc_error_from_errno(rc),
-                            "cannot start a thread to unpack the snapshot");
-        fail(f);
-        return;
-    }
-    f->running = true;
-}
-
-/* The thread unpacks what there is while the rest arrives. */
-static void go_on_unpacking(struct vxc_fetch *f)
-{
-    if (f->arrival.good == 0) {
-        return; /* it begins by the header */
-    }
-    tell_thread(f, f->arrival.good, false);
-    if (f->arrival.ended) {
-        vxc_image_arrival_end(&f->arrival);
-        f->state = VXC_FETCH_CHECKING;
-        f->arrived_ms = now_ms(f);
-    }
-    if (!f->running) {
-        begin_to_unpack(f);
-    }
+    return f->refusals < VXC_PEER_IMAGE_REFUSALS_MAX;
 }
 
 static void collect(struct vxc_fetch *f)
 {
-    if (!atomic_load(&f->finished)) {
-        return;
-    }
-    join(f);
-    if (f->code != 0) {
-        f->err = f->code_err;
-        f->err.code = f->code;
-        fail(f);
-        return;
-    }
-    f->state = VXC_FETCH_READY;
-    f->told = 0;
-    vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCHED,
-                     "peer=%" PRIu64 " index=%" PRIu64 " rows=%" PRIu64 " bytes=%" PRIu64
-                     " resumed_at=%" PRIu64 " again=%" PRIu64 " ms=%" PRIu64,
-                     f->peer, f->info.applied_index, vxc_image_rows(&f->info), f->info.file_bytes,
-                     f->resumed_at, f->again_total, now_ms(f) - f->began_ms);
-}
+    const struct vxc_receiver *r = &f->receiver;
 
-/* ---- turns ---- */
+    stop(f);
+    if (r->is_position_lost) {
+        vxc_receiver_remove(f->folder);
+    }
+    if (r->is_position_lost || (r->is_stream_corrupt && refuse(f))) {
+        f->heard_ms = f->progress_ms = now_ms(f);
+        ask_for_image(f);
+    } else if (f->thread_err.code != 0) {
+        f->err = f->thread_err;
+        fail(f);
+    } else {
+        f->state = VXC_FETCH_READY;
+        f->told = 0;
+        vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCHED,
+                         "peer=%" PRIu64 " index=%" PRIu64 " rows=%" PRIu64 " bytes=%" PRIu64
+                         " resumed_at=%" PRIu64 " again=%" PRIu64 " ms=%" PRIu64,
+                         f->peer, r->info.applied_index, vxc_image_rows(&r->info),
+                         r->info.file_bytes, f->resumed_at, f->again_total,
+                         now_ms(f) - f->began_ms);
+    }
+}
 
 static void judge_silence(struct vxc_fetch *f)
 {
@@ -604,6 +450,9 @@ static void judge_silence(struct vxc_fetch *f)
     if (f->state == VXC_FETCH_FETCHING && f->throttled) {
         f->heard_ms = now; /* the peer has nothing to answer */
         ask_for_pieces(f);
+        if (f->throttled && now - f->asked_ms >= VXC_PEER_IMAGE_RETRY_MS) {
+            send_want(f, f->image, f->asked_to); /* the peer drops a snapshot that is idle */
+        }
     } else if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
                f->options.is_receiving(f->options.data, f->peer)) {
         f->heard_ms = f->asked_ms = now; /* asking again would fill the link with duplicates */
@@ -622,7 +471,7 @@ static void judge_silence(struct vxc_fetch *f)
     } else if (f->state == VXC_FETCH_ASKING) {
         ask_for_image(f);
     } else {
-        f->asked_to = vxc_image_arrival_next(&f->arrival);
+        f->asked_to = 0;
         f->asked_ms = now;
         f->again_total++;
         ask_for_pieces(f);
@@ -639,32 +488,28 @@ static uint64_t judge_leftovers(struct vxc_fetch *f)
         return f->left_ms - now_ms(f);
     }
     f->left_ms = 0;
-    remove_files(f);
+    vxc_receiver_remove(f->folder);
     return UINT64_MAX;
 }
 
 uint64_t vxc_fetch_turn(struct vxc_fetch *f)
 {
+    if (f->receiver.spool != NULL && f->finished) {
+        collect(f);
+        return 0;
+    }
     switch (f->state) {
     case VXC_FETCH_NONE:
         return judge_leftovers(f);
     case VXC_FETCH_ASKING:
     case VXC_FETCH_FETCHING:
-        if (f->arrival.again) {
-            look_again(f);
-            return 0;
-        }
         judge_silence(f);
-        if (f->state == VXC_FETCH_FETCHING && f->running) {
-            collect(f); /* it ends early by a failure alone */
-        }
-        return LOOK_MS;
+        return f->state == VXC_FETCH_FETCHING && f->throttled ? THROTTLED_MS : LOOK_MS;
     case VXC_FETCH_CHECKING:
-        if (now_ms(f) - f->arrived_ms < f->arrival.info.raw_bytes / VERIFY_BYTES_PER_MS_MIN) {
+        if (now_ms(f) - f->arrived_ms < f->unpacked_bytes / VERIFY_BYTES_PER_MS_MIN) {
             f->activity++; /* the verification process reports no progress */
         }
-        collect(f);
-        return f->state == VXC_FETCH_CHECKING ? LOOK_MS : 0;
+        return LOOK_MS;
     default:
         return UINT64_MAX;
     }
@@ -687,8 +532,20 @@ void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t 
     const bool fetching = fetch->state == VXC_FETCH_FETCHING;
     const bool all = fetch->state == VXC_FETCH_CHECKING || fetch->state == VXC_FETCH_READY;
 
-    *total = fetching || all ? fetch->arrival.file_bytes : 0;
-    *done = fetching ? fetch->arrival.good : all ? *total : 0;
+    *total = !fetching && !all        ? 0
+             : fetch->file_bytes != 0 ? fetch->file_bytes
+                                      : fetch->state_bytes;
+    *done = *total;
+    if (fetching && *total != 0) {
+        *done = vxc_min_u64(*total - 1, fetch->file_bytes != 0
+                                            ? vxc_spool_range(fetch->receiver.spool).end
+                                            : fetch->unpacked_bytes);
+    }
+}
+
+uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch)
+{
+    return fetch->state_bytes;
 }
 
 uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch)
@@ -699,7 +556,7 @@ uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch)
 const struct vxc_image_info *vxc_fetch_info(const struct vxc_fetch *fetch)
 {
     vxc_check(fetch->state == VXC_FETCH_READY);
-    return &fetch->info;
+    return &fetch->receiver.info;
 }
 
 const struct vxc_error *vxc_fetch_error(const struct vxc_fetch *fetch)

@@ -1,27 +1,17 @@
-/* Fetches an image of the state from a peer, for a node that is too far behind, empty, or without a
- * sound state.
+/* Fetches a snapshot from a peer, for a node that is too far behind, empty or corrupt.
  *
- *   begin  → peer_image_want, until the peer names an image (peer_image with term 0)
- *          → peer_image_read, piece by piece, a few at a time; each part of the file is checked
- *          when it
- *            is whole (storage/image/image_arrival.h)
- *          → a thread unpacks it into DATA/incoming/state while it arrives, checks the SHA-256 and
- *            walks all rows
- *   ready  the state lies there, durably, for vxc_install_plan()
+ * The loop sends peer_image_want until the peer names a snapshot, and then requests a few pieces at
+ * a time. They pass through a spool to a thread, which unpacks and verifies the state
+ * (storage/image/receiver.h). When the fetch is ready, vxc_install_plan() can use that state.
  *
- * A part that was cut or damaged is asked for again. When the connection breaks, the fetch
- * continues on the next one, as long as the peer still has the same image. It also continues after
- * a restart of this node: the parts that are there are checked, some in each turn, and only the
- * rest is asked for. When nobody wants them for VXC_SNAPSHOT_IDLE_MS, they are removed.
+ * After a lost connection, a corrupt chunk or a restart of this node, the fetch continues if the
+ * peer still has the rest of the snapshot, and otherwise starts again. The files of a fetch before
+ * a restart are removed after VXC_SNAPSHOT_IDLE_MS.
  *
- * A peer that names another image has lost the first one, and the fetch begins anew. It fails when
- * the peer is silent for VXC_PEER_IMAGE_SILENCE_MS, no longer has the image, or sends the same
- * damage again and again; when the disk cannot take it; and when the whole file is of another
- * cluster, or no state.
+ * It fails if the peer is silent for VXC_PEER_IMAGE_SILENCE_MS, drops the snapshot or keeps sending
+ * a corrupt chunk; if the disk is full; and if the snapshot is of another cluster or invalid.
  *
- * It takes the memory of one part and one piece. Loop thread only; the thread that checks is
- * private.
- */
+ * Loop thread only. */
 #ifndef VXC_CLUSTER_FETCH_H
 #define VXC_CLUSTER_FETCH_H
 
@@ -80,8 +70,11 @@ uint64_t vxc_fetch_turn(struct vxc_fetch *fetch);
 
 enum vxc_fetch_state vxc_fetch_state(const struct vxc_fetch *fetch);
 uint64_t vxc_fetch_peer(const struct vxc_fetch *fetch); /* of whom; 0 = none */
-/* Bytes that are there, and of how many. */
+/* Bytes that have arrived, and their expected total: of the state if the snapshot is streamed, and
+ * of the file otherwise. */
 void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t *total);
+/* The size of the state in the last snapshot that a peer has named; 0 = unknown. */
+uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch);
 /* A number that changes while the fetch makes progress, for members that wait for it. */
 uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch);
 /* READY: what the image says of itself. */

@@ -1,25 +1,19 @@
-/* Snapshots of a running node: the image files that clients are fetching.
+/* The snapshots that a running node is making for its clients or its peers.
  *
- *   begin  asks the replica for a commit of all that is applied; await() says which one that is
- *   (make) once LMDB has it, a thread writes an image into DATA/snapshots (storage/image/image.h),
- *          while the node goes on
- *   read   the finished file is opened and its name removed, so it is gone when it is closed,
- *          whatever happens; it is read in pieces
- *   end
+ * A snapshot waits for its turn and for a commit of everything that was applied when it was
+ * requested. A thread then writes it into a spool (storage/image/spool.h), from which its owner
+ * reads. A streamed snapshot needs no disk space, but its commit stays pinned for as long as the
+ * writer waits for the reader; pace.h limits that cost. A staged snapshot is spilled from its first
+ * byte, because released clients and peers may wait for the end before they read.
  *
- * A snapshot belongs to the connection that began it, and ends with it, also while it is being
- * made. It also ends when it was not asked for in VXC_SNAPSHOT_IDLE_MS. The next start removes what
- * a killed node has left in the folder.
+ * One snapshot is made at a time. After its reader has been behind for VXC_SNAPSHOT_EXCLUSIVE_MS,
+ * the next one starts beside it. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS
+ * without a request.
  *
- * A program that embeds the node can save to a path of its choice instead. That image is flushed
- * and stays where it is.
+ * A save writes a file for a program that embeds the node, and has no reader.
  *
- * One snapshot of either kind is made at a time. A finished one delays the next for at most
- * VXC_SNAPSHOT_EXCLUSIVE_MS, so a slow or stalled reader does not block others.
- *
- * Loop thread only; the thread that writes is private. Without snapshots (NULL) every call gives
- * VXC_EUNSUPPORTED, and there is nothing to forget or free.
- */
+ * Loop thread only. With NULL for the snapshots, a begin fails with VXC_EUNSUPPORTED and nothing is
+ * found. */
 #ifndef VXC_CLUSTER_SNAPSHOT_H
 #define VXC_CLUSTER_SNAPSHOT_H
 
@@ -28,6 +22,7 @@
 #include "base/error.h"
 #include "base/logger.h"
 #include "consensus/replica.h"
+#include "fsm/fsm.h"
 #include "storage/image/image.h"
 
 #include <stdbool.h>
@@ -36,47 +31,47 @@
 struct vxc_snapshots;
 
 struct vxc_snapshots_options {
-    const char *folder;      /* made when it is needed; copied */
-    struct vxc_store *store; /* borrowed */
+    const char *folder; /* for spilled snapshots; created when it is needed; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
     void *data;
     void (*on_corrupt)(void *data); /* a snapshot failed with VXC_ECORRUPT; may be NULL */
-    uint32_t origin;                /* for the header of each image */
+    uint32_t origin;                /* for the header of each snapshot */
 };
 
-/* Empties the folder. VXC_ENOMEM, VXC_EIO. */
+/* Removes the folder. VXC_ENOMEM. */
 int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc_snapshots **out,
                          struct vxc_error *err);
-/* Ends a thread that still writes and waits for it; before the store is closed. */
+/* Call it before the store is closed. */
 void vxc_snapshots_free(struct vxc_snapshots *snapshots);
 
-/* The state is replaced by another one: what there is ends, and its thread is waited for. NULL:
- * there is no state at present, and no snapshot can be begun. */
-void vxc_snapshots_set_store(struct vxc_snapshots *snapshots, struct vxc_store *store);
+/* Ends all snapshots and waits for their threads; a save reports VXC_ECANCELED. The arguments are
+ * borrowed, and all NULL while the node has no state. */
+void vxc_snapshots_attach(struct vxc_snapshots *snapshots, struct vxc_replica *replica,
+                          struct vxc_fsm *fsm, struct vxc_store *store);
 
-/* VXC_EBUSY: another one blocks it, or there is no state; VXC_EINVAL: no such compression. `owner`
- * is only compared. */
-int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const void *owner, uint8_t compression,
-                        const uint8_t *cluster_id, uint64_t *id, struct vxc_error *err);
-/* A save. On success on_done comes exactly once: from a turn, cancel or free. VXC_EBUSY,
- * VXC_EINVAL, VXC_ENOMEM. */
 typedef void (*vxc_snapshots_done_cb)(void *data, int code, const struct vxc_image_info *info,
                                       const struct vxc_error *err);
-int vxc_snapshots_save(struct vxc_snapshots *snapshots, const char *path, uint8_t compression,
-                       const uint8_t *cluster_id, void *data, vxc_snapshots_done_cb on_done,
-                       struct vxc_error *err);
-/* Ends a save that is under way, and waits for its thread: VXC_ECANCELED. NULL is fine. */
+
+struct vxc_snapshot_request {
+    const void *owner; /* only compared; it can have one snapshot. NULL for a save */
+    uint8_t compression;
+    bool is_streamed;
+    /* For a save. If the begin succeeds, on_done is called exactly once. */
+    const char *path;
+    vxc_snapshots_done_cb on_done;
+    void *data;
+};
+
+/* VXC_EBUSY: there is no state, the owner has a snapshot, or this one is not streamed and would
+ * have to wait. VXC_EINVAL: unknown compression. VXC_ENOMEM. */
+int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const struct vxc_snapshot_request *request,
+                        uint64_t *id, struct vxc_error *err);
+/* Ends a save that is in progress, and waits for its thread. */
 void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
-/* The one just begun has to hold this entry. */
-void vxc_snapshots_await(struct vxc_snapshots *snapshots, uint64_t index);
-/* Part of each turn; returns ms until it wants the next. */
-uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, struct vxc_replica *replica);
-/* Called each turn, this slows snapshots while clients are active (pace.h).
- * `log_bytes` is the Raft log that is held for them. */
-void vxc_snapshots_pace(struct vxc_snapshots *snapshots, const struct vxc_fsm *fsm,
-                        uint64_t log_bytes);
+/* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
+uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, uint64_t log_bytes);
 /* The existing snapshots are no longer paced. */
 void vxc_snapshots_hurry(struct vxc_snapshots *snapshots);
 
@@ -84,20 +79,23 @@ struct vxc_snapshot_view {
     uint64_t id;
     uint8_t step;  /* enum vxc_image_step */
     bool is_paced; /* at present; a reader should be slow too */
+    bool is_ready; /* it is completely written */
     uint64_t done, total;
-    uint64_t file_bytes;                /* that can be read by now; all of it once it is ready */
-    const struct vxc_image_info *image; /* NULL until it is ready */
+    uint64_t first_offset, file_bytes; /* the range that can be read */
+    /* NULL while file_bytes is 0. Until it is ready, only the header and `databases` are valid. */
+    const struct vxc_image_info *image;
 };
-/* VXC_ENOTFOUND: the owner has no such snapshot; or why it could not be made, and then it is gone.
- */
+/* VXC_ENOTFOUND: the owner has no such snapshot. Any other error is why it failed, and ends it. */
 int vxc_snapshots_look(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
                        struct vxc_snapshot_view *view, struct vxc_error *err);
-/* Bytes from `offset` into `out`, which is emptied first; fewer at the end of the file. VXC_EBUSY
- * where it is not written yet, VXC_EINVAL, VXC_ENOTFOUND, VXC_EIO. */
+/* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
+ * written yet. VXC_EINVAL: they were released. Otherwise fails like a look. */
 int vxc_snapshots_read(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
                        uint64_t offset, uint32_t size, struct vxc_buffer *out,
                        struct vxc_error *err);
-/* True when the owner had it. */
+/* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
+void vxc_snapshots_release(struct vxc_snapshots *snapshots, const void *owner, uint64_t offset);
+/* True if the owner had it. */
 bool vxc_snapshots_end(struct vxc_snapshots *snapshots, const void *owner, uint64_t id);
 /* The owner is gone. */
 void vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);

@@ -1,33 +1,25 @@
-/* Supplies peers with an image of the state: a backup that needs what the log no longer holds, a
- * new member, a node whose state is damaged.
+/* Sends snapshots to peers: a member that needs compacted entries, a new one, or one whose state is
+ * corrupt.
  *
- * There is one image at a time, for all who want one. It is made as a snapshot for clients is, by
- * an instance of snapshot.h of its own, so that neither waits for the other: a commit of all that
- * is applied, then an image in DATA/outgoing, written by a thread. While the image is of use, the
- * log after it is held, so that a peer that has installed it can continue from there.
+ *   on_image_wanted  The replica reports that a peer is too far behind. Its engine is offered the
+ *                    last commit, and the log after that is held.
+ *   peer_image_want  Starts a snapshot for that peer, or continues the one that it has in part.
+ *                    The response is peer_image, or peer_image_bytes with VXC_EBUSY until then.
+ *   peer_image_read  Answered in order, with at most VXC_PEER_IMAGE_TURN_BYTES per turn, so that
+ *                    heartbeats pass between.
  *
- *   on_image_wanted  of the replica: a peer needs an image. It is made, vxc_replica_offer_image()
- *                    tells the peer's engine, and that node asks here with peer_image_want
- *   peer_image_want  → peer_image (term 0): name, size and last index. While the image is being
- *                    made: peer_image_bytes with image 0 and VXC_EBUSY; VXC_ENOTFOUND when this
- *                    node cannot have one
- *   peer_image_read  → peer_image_bytes, in order, as far as the connection takes them; at most
- *                    VXC_PEER_IMAGE_TURN_BYTES per turn, so that heartbeats pass between
+ * The snapshots come from a separate instance of snapshot.h, so peers and clients do not wait for
+ * each other. They are paced (pace.h), unless the cluster lacks redundancy or a transfer is at risk.
  *
- * While clients are active, the primary paces both the making and the sending (pace.h), unless the
- * cluster lacks redundancy or the transfer is at risk.
+ * The log is held until the peer has replayed nearly all of it, or has made no progress for
+ * VXC_SNAPSHOT_IDLE_MS. A transfer is abandoned when that log exceeds VXC_LOG_HELD_BYTES_MAX or the
+ * retention limit, whichever is larger.
  *
- * The image is given up, and its log let go, when each peer has either replayed nearly all of that
- * log, or made no progress for VXC_SNAPSHOT_IDLE_MS. It is also given up when the log after it has
- * grown over VXC_LOG_HELD_BYTES_MAX or the retention limit, whichever is larger. Then a peer that
- * still fetches it gets VXC_ENOTFOUND, and another image is made when the replica wants it.
+ * A remote standby must not burden the primary. Its transfer is abandoned when the primary is low
+ * on disk space, or when the held log exceeds the retention limit, if there is one. Each further
+ * attempt waits twice as long.
  *
- * An image that only remote standbys need must not burden the primary. It is abandoned when the
- * primary is low on disk space, or when the log after it exceeds the retention limit, if there is
- * one. Each further attempt waits twice as long.
- *
- * Loop thread only. Hooks of the replica only take notes here; all work is done in turns.
- */
+ * Loop thread only. */
 #ifndef VXC_CLUSTER_SUPPLY_H
 #define VXC_CLUSTER_SUPPLY_H
 
@@ -54,7 +46,7 @@ struct vxc_supply_options {
     bool (*is_full)(void *data, uint64_t peer);
 };
 
-/* Empties the folder. VXC_ENOMEM, VXC_EIO. */
+/* Removes the folder. VXC_ENOMEM. */
 int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_supply **supply,
                       struct vxc_error *err);
 /* Before the store is closed. NULL is fine. */
@@ -73,7 +65,7 @@ void vxc_supply_on_message(struct vxc_supply *supply, uint64_t peer,
 /* Part of each turn; returns ms until it wants the next. */
 uint64_t vxc_supply_turn(struct vxc_supply *supply);
 
-/* Where the image that is there ends; 0 = there is none. */
+/* Where the newest snapshot for a peer ends; 0 = there is none. */
 uint64_t vxc_supply_index(const struct vxc_supply *supply);
 
 #endif

@@ -436,7 +436,7 @@ static int put_snapshot(const struct vxc_snapshot_view *view, struct vxc_buffer 
     struct vxc_msg_snapshot_info *info = &m.snapshot_info;
 
     info->id = view->id;
-    info->ready = view->image != NULL;
+    info->ready = view->is_ready;
     info->step = view->step;
     info->done = view->done;
     info->total = view->total;
@@ -444,24 +444,12 @@ static int put_snapshot(const struct vxc_snapshot_view *view, struct vxc_buffer 
     if (view->image != NULL) {
         info->index = view->image->applied_index;
         info->term = view->image->applied_term;
+    }
+    if (view->is_ready) {
         info->sha256 = vxc_slice(view->image->sha256, sizeof view->image->sha256);
     }
     vxc_buffer_clear(out);
     return vxc_message_encode(&m, out);
-}
-
-/* All that is acknowledged is applied, so what is applied now is what the image has to hold. */
-static int begin_snapshot(struct vxc_caller *caller, uint8_t compression, uint64_t *id,
-                          struct vxc_error *err)
-{
-    struct vxc_gateway *g = caller->gateway;
-    int rv = vxc_snapshots_begin(g->options.snapshots, caller, compression,
-                                 vxc_fsm_cluster_id(g->options.fsm), id, err);
-
-    if (rv == 0) {
-        vxc_snapshots_await(g->options.snapshots, vxc_replica_ask_commit(g->options.replica));
-    }
-    return rv;
 }
 
 static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
@@ -474,11 +462,16 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
     int rv = 0;
 
     if (m->kind == VXC_KIND_SNAPSHOT_BEGIN) {
-        rv = begin_snapshot(caller, m->snapshot_begin.compression, &id, &err);
+        const struct vxc_snapshot_request request = {.owner = caller,
+                                                     .compression = m->snapshot_begin.compression,
+                                                     .is_streamed = m->snapshot_begin.stream};
+
+        rv = vxc_snapshots_begin(g->options.snapshots, &request, &id, &err);
     }
     if (m->kind == VXC_KIND_SNAPSHOT_READ) {
         rv = vxc_snapshots_read(g->options.snapshots, caller, m->snapshot_read.id,
                                 m->snapshot_read.offset, m->snapshot_read.size, &g->scratch, &err);
+        vxc_snapshots_release(g->options.snapshots, caller, rv == 0 ? m->snapshot_read.offset : 0);
     } else {
         rv = rv != 0 ? rv : vxc_snapshots_look(g->options.snapshots, caller, id, &view, &err);
         rv = rv != 0 ? rv : put_snapshot(&view, &g->scratch);

@@ -9,8 +9,8 @@ vxc_layer(node
         config/changes.c config/check.c config/config.c config/given.c config/load.c config/names.c config/paths.c
         config/struct.c config/view.c config/warnings.c
 
-        data/clock_file.c data/corruption.c data/discard.c data/endpoint_file.c data/identity.c data/lost_writes.c
-        data/open.c data/restore.c data/save.c data/state_format.c data/stored.c data/unused.c
+        data/clock_file.c data/corruption.c data/discard.c data/download.c data/endpoint_file.c data/identity.c
+        data/lost_writes.c data/open.c data/restore.c data/save.c data/state_format.c data/stored.c data/unused.c
 
         diagnosis/diagnosis.c diagnosis/rules_cluster.c diagnosis/rules_node.c diagnosis/rules_sites.c
         diagnosis/status.c diagnosis/topology.c

@@ -78,14 +78,11 @@ static int open_named(struct vxc_aside *a, struct vxc_error *err)
     return vxc_disk_empty(a->fd) == 0 ? 0 : failed(err, "empty", a->part);
 }
 
-int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct vxc_error *err)
+int vxc_aside_open(struct vxc_aside *a, const char *path, struct vxc_error *err)
 {
     struct stat status;
 
-    *a = (struct vxc_aside){.path = path, .fd = -1, .passing = passing};
-    if (passing) {
-        a->trickle = vxc_disk_trickle_temporary();
-    }
+    *a = (struct vxc_aside){.path = path, .fd = -1};
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
     }
@@ -146,19 +143,13 @@ int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc
     return remove_stale_part(a, err);
 }
 
-int vxc_aside_open_temporary(struct vxc_aside *a, struct vxc_error *err)
-{
-    *a = (struct vxc_aside){.path = vxc_temporary_directory(),
-                            .passing = true,
-                            .trickle = vxc_disk_trickle_temporary()};
-    return open_in_temporary_directory(a, err);
-}
-
 /* ---- writing ---- */
 
-int vxc_aside_write(struct vxc_aside *a, uint64_t end, const void *bytes, size_t size,
-                    struct vxc_error *err)
+int vxc_aside_write(struct vxc_aside *a, const void *bytes, size_t size, struct vxc_error *err)
 {
+    const uint64_t end = a->size;
+
+    a->size += size;
     if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
         return failed(err, "write", name_of(a));
     }
@@ -171,7 +162,7 @@ int vxc_aside_write(struct vxc_aside *a, uint64_t end, const void *bytes, size_t
 
 int vxc_aside_flush(struct vxc_aside *a, struct vxc_error *err)
 {
-    return a->passing || fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
+    return fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
 }
 
 /* ---- publishing ---- */
@@ -224,7 +215,7 @@ static int rename_part(struct vxc_aside *a, int folder, const char *parent, stru
         return errno == EBUSY ? publish_in_place(a, err) : failed(err, "rename", a->part);
     }
     a->named = false;
-    if (!a->passing && vxc_disk_sync_folder(folder) != 0) {
+    if (vxc_disk_sync_folder(folder) != 0) {
         return failed(err, "flush", parent);
     }
     return vxc_aside_flush(a, err); /* the link count of a part that had no name */

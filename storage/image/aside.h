@@ -25,24 +25,21 @@ struct vxc_aside {
     char *target;     /* PATH with its links followed; owned */
     char *part;       /* TARGET.part; owned */
     int fd;           /* of the part, for reading too; -1 = it is not open */
-    bool passing;     /* nobody needs the file after a crash: nothing is flushed */
     bool named;       /* the part has its name, which is ours to remove */
     bool in_place;    /* the part is in the temporary directory, and is copied over the target */
+    uint64_t size;
     struct vxc_disk_trickle trickle;
 };
 
 /* Makes the part and locks it; one that was left there is emptied. Close it also after a failure.
  * VXC_EINVAL: PATH is there and no regular file; VXC_ELOCKED: another process writes the part. */
-int vxc_aside_open(struct vxc_aside *aside, const char *path, bool passing, struct vxc_error *err);
+int vxc_aside_open(struct vxc_aside *aside, const char *path, struct vxc_error *err);
 /* The same for any regular file (destination.h). A symbolic link stays, and its target is replaced.
  * A bind-mounted file is overwritten when the part is published, which is not atomic. Read the part
  * through `fd`, not by its name. VXC_EINVAL: a stream, or no file at all. */
 int vxc_aside_open_destination(struct vxc_aside *aside, const char *path, struct vxc_error *err);
-/* A part in the temporary directory that is never published. */
-int vxc_aside_open_temporary(struct vxc_aside *aside, struct vxc_error *err);
-/* Adds bytes where the part ends, and writes it out in small steps. */
-int vxc_aside_write(struct vxc_aside *aside, uint64_t end, const void *bytes, size_t size,
-                    struct vxc_error *err);
+/* Appends to the part, and writes it out in small steps. */
+int vxc_aside_write(struct vxc_aside *aside, const void *bytes, size_t size, struct vxc_error *err);
 /* All that was written is on the disk. */
 int vxc_aside_flush(struct vxc_aside *aside, struct vxc_error *err);
 /* Gives the file its name. After a failure that name may be there, but perhaps not after a power

@@ -246,7 +246,6 @@ int vxc_image_extract(const char *path, const char *folder,
                       struct vxc_error *err)
 {
     struct vxc_image_reader reader;
-    const bool grows = progress != NULL && progress->await != NULL; /* within a data directory */
     bool made;
     int fd;
     int rv = vxc_image_reader_open(path, &reader, err);
@@ -254,10 +253,9 @@ int vxc_image_extract(const char *path, const char *folder,
     if (rv != 0) {
         return rv;
     }
-    reader.grows = progress; /* what was read of it so far is its header */
     rv = vxc_image_take_folder(folder, &fd, &made, err);
     if (rv == 0) {
-        rv = vxc_image_unpack_state(&reader, fd, folder, !grows, progress, err);
+        rv = vxc_image_unpack_state(&reader, fd, folder, true, progress, err);
         if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }

@@ -7,10 +7,8 @@
  * of the file is under some checksum: damage or a cut anywhere is VXC_ECORRUPT with the offset, and
  * a sound header of a newer version is VXC_EVERSION.
  *
- * Writing: LMDB copies itself into a pipe while the node goes on writing, and what comes out is
- * compressed into a part (aside.h). That is flushed, read back, checked and renamed to TARGET, and
- * the folder is flushed. So a file of the final name is always whole, whatever fails. It takes the
- * memory of a few chunks.
+ * A file is written as a part (aside.h), flushed, read back and renamed, so a file with the final
+ * name is always complete. Writing takes the memory of a few chunks.
  *
  * Everything here blocks, and belongs on a thread of its own in a running node. Messages name the
  * file. Errors beside those named: VXC_EIO, VXC_ENOMEM, VXC_ENOSPC, VXC_EREADONLY, VXC_ECANCELED
@@ -99,15 +97,9 @@ enum vxc_image_step {
 struct vxc_image_progress {
     void *data;
     bool (*on_progress)(void *data, enum vxc_image_step step, uint64_t done, uint64_t total);
-    /* Of a file that still grows while vxc_image_extract() reads it: waits until it has `size`
-     * bytes. False: they do not come; VXC_ECANCELED. NULL: the file is all there. */
-    bool (*await)(void *data, uint64_t size);
 };
 
 /* ---- saving ---- */
-
-/* Added to the name of an image until it is whole. */
-#define VXC_IMAGE_PART_SUFFIX VXC_ASIDE_SUFFIX
 
 struct vxc_image_write_options {
     enum vxc_image_compression compression;
@@ -116,28 +108,33 @@ struct vxc_image_write_options {
     uint32_t origin;
     uint64_t saved_at_us;
     uint32_t chunk_size; /* 0 = VXC_IMAGE_CHUNK_SIZE; small in tests */
-    /* NULL, or how many bytes of the file are final by now: if it is `passing`, they may be read
-     * from its VXC_IMAGE_PART_SUFFIX while the rest is written */
-    _Atomic uint64_t *stored;
-    /* nobody needs the file after a crash: it is not flushed, which would only hold up the flushes
-     * of a log on the same disk */
-    bool passing;
 };
 
-/* Saves the last commit of an open store as the file `path`; one that is there is replaced. May be
- * called on any thread beside the store's own commits, but not beside its death. *info is what the
- * file says, read back. VXC_ELOCKED when another process writes this file; VXC_EINVAL when the path
- * cannot be a file. */
+/* Takes the bytes of a snapshot in order. An error ends the work. */
+struct vxc_image_sink {
+    void *data;
+    int (*put)(void *data, const void *bytes, size_t size, struct vxc_error *err);
+};
+
+/* Streams the last commit of an open store, which stays pinned until this returns. May be called on
+ * any thread beside the store's commits. The header fields and `databases` of *info are final
+ * before the first put, and the others on success. */
+int vxc_image_stream(struct vxc_store *store, struct vxc_image_sink sink,
+                     const struct vxc_image_write_options *options,
+                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                     struct vxc_error *err);
+
+/* Flushes a part that holds a snapshot, reads it back, and publishes it if it is intact and has
+ * this SHA-256. VXC_ECORRUPT. */
+int vxc_image_publish(struct vxc_aside *aside, const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
+                      const struct vxc_image_progress *progress, struct vxc_error *err);
+
+/* Both, for the file `path`, which is replaced. `info` may be NULL. VXC_ELOCKED: another process
+ * writes this file; VXC_EINVAL: the path cannot be a file. */
 int vxc_image_write(struct vxc_store *store, const char *path,
                     const struct vxc_image_write_options *options,
                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
                     struct vxc_error *err);
-
-/* The same into an open part, which the caller publishes or reads. */
-int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
-                          const struct vxc_image_write_options *options,
-                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                          struct vxc_error *err);
 
 /* ---- looking ---- */
 

@@ -19,10 +19,18 @@ int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_ste
     return 0;
 }
 
-static bool is_there(const struct vxc_image_reader *r, size_t size)
+static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t size)
 {
-    return r->grows == NULL || r->grows->await == NULL ||
-           r->grows->await(r->grows->data, r->offset + size);
+    ssize_t n;
+
+    if (r->fd < 0) {
+        return (ssize_t)r->input.read(r->input.data, out, size);
+    }
+    n = pread(r->fd, out, size, (off_t)r->offset);
+    if (n > 0) {
+        vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
+    }
+    return n;
 }
 
 /* Reads exactly `size` bytes and moves on. A file that ends before is damage where it ends. */
@@ -30,11 +38,8 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
 {
     uint8_t *p = out;
 
-    if (!is_there(r, size)) {
-        return vxc_error_set(err, VXC_ECANCELED, "canceled");
-    }
     while (size > 0) {
-        ssize_t n = pread(r->fd, p, size, (off_t)r->offset);
+        ssize_t n = read_some(r, p, size);
 
         if (n < 0 && errno == EINTR) {
             continue;
@@ -47,7 +52,6 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
             return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": unexpected end of file",
                                  r->offset);
         }
-        vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
         p += n;
         size -= (size_t)n;
         r->offset += (uint64_t)n;
@@ -57,7 +61,7 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
 
 static int hash(struct vxc_image_reader *r, const void *bytes, size_t size, struct vxc_error *err)
 {
-    return EVP_DigestUpdate(r->sha, bytes, size) == 1
+    return r->sha == NULL || EVP_DigestUpdate(r->sha, bytes, size) == 1
                ? 0
                : vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
 }
@@ -67,8 +71,13 @@ static int read_header(struct vxc_image_reader *r, struct vxc_error *err)
     uint8_t prefix[VXC_IMAGE_PREFIX_SIZE];
     uint8_t *bytes;
     uint32_t size;
-    int rv = take(r, prefix, sizeof prefix, err);
+    int rv;
 
+    r->sha = EVP_MD_CTX_new();
+    if (r->sha == NULL || EVP_DigestInit_ex(r->sha, EVP_sha256(), NULL) != 1) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    rv = take(r, prefix, sizeof prefix, err);
     rv = rv != 0 ? rv : vxc_image_header_size(prefix, &size, err);
     if (rv != 0) {
         return rv;
@@ -100,10 +109,7 @@ int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *re
     int rv = 0;
 
     *reader = (struct vxc_image_reader){.path = path, .fd = fd};
-    reader->sha = EVP_MD_CTX_new();
-    if (reader->sha == NULL || EVP_DigestInit_ex(reader->sha, EVP_sha256(), NULL) != 1) {
-        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    } else if (fstat(fd, &status) != 0) {
+    if (fstat(fd, &status) != 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s", strerror(errno));
     } else if (!S_ISREG(status.st_mode)) {
         rv = vxc_error_set(err, VXC_EINVAL, "not a regular file");
@@ -115,6 +121,26 @@ int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *re
     if (rv != 0) {
         vxc_image_reader_close(reader);
         (void)vxc_error_prefix(err, "%s", path);
+    }
+    return rv;
+}
+
+int vxc_image_reader_attach(const struct vxc_image_input *input,
+                            const struct vxc_image_info *before, uint64_t offset,
+                            struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    int rv = 0;
+
+    *reader = (struct vxc_image_reader){
+        .path = "the received snapshot", .fd = -1, .offset = offset, .input = *input};
+    if (before != NULL) {
+        reader->info = *before;
+    } else {
+        rv = read_header(reader, err);
+    }
+    rv = rv != 0 ? rv : make_room(reader, err);
+    if (rv != 0) {
+        vxc_image_reader_close(reader);
     }
     return rv;
 }
@@ -182,14 +208,14 @@ static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t 
     if (rv != 0) {
         return rv;
     }
-    if (EVP_DigestFinal_ex(r->sha, sha256, NULL) != 1) {
+    if (r->sha != NULL && EVP_DigestFinal_ex(r->sha, sha256, NULL) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
     }
-    if (memcmp(sha256, r->info.sha256, sizeof sha256) != 0) {
+    if (r->sha != NULL && memcmp(sha256, r->info.sha256, sizeof sha256) != 0) {
         return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": SHA-256 checksum mismatch",
                              at + size - tail);
     }
-    if (pread(r->fd, &more, 1, (off_t)r->offset) == 1) {
+    if (read_some(r, &more, 1) == 1) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "offset %" PRIu64 ": unexpected data after the end of the snapshot",
                              r->offset);

@@ -14,15 +14,22 @@
 
 #include <openssl/evp.h>
 
+/* A stream in place of a file. */
+struct vxc_image_input {
+    void *data;
+    /* Waits for at least one of `size` bytes, and returns their number; 0 = the end. */
+    size_t (*read)(void *data, void *out, size_t size);
+};
+
 struct vxc_image_reader {
     const char *path; /* borrowed; for messages */
     int fd;           /* owned */
     uint64_t file_size;
-    uint64_t offset;            /* of what is read next */
-    int ended;                  /* VXC_ENOTFOUND behind a good trailer, or the first failure */
-    struct vxc_image_info info; /* trailer fields count up and are final at the end */
-    EVP_MD_CTX *sha;
-    const struct vxc_image_progress *grows; /* borrowed; its `await` is asked; NULL = all there */
+    uint64_t offset;              /* of what is read next */
+    int ended;                    /* VXC_ENOTFOUND behind a good trailer, or the first failure */
+    struct vxc_image_info info;   /* trailer fields count up and are final at the end */
+    EVP_MD_CTX *sha;              /* NULL if the start of the file was not read */
+    struct vxc_image_input input; /* used if `fd` is -1 */
     uint8_t *stored;
     uint8_t *raw;
 };
@@ -32,6 +39,11 @@ int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, str
 /* The same for an open descriptor, which the reader owns from now on, also when this fails. */
 int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
                            struct vxc_error *err);
+/* The same for a stream. With `before`, the stream continues at the chunk at `offset`, and *before
+ * has the header and the counts so far. */
+int vxc_image_reader_attach(const struct vxc_image_input *input,
+                            const struct vxc_image_info *before, uint64_t offset,
+                            struct vxc_image_reader *reader, struct vxc_error *err);
 /* The next piece of the state, borrowed until the next call; VXC_ENOTFOUND behind a good trailer.
  */
 int vxc_image_reader_next(struct vxc_image_reader *reader, struct vxc_slice *raw,

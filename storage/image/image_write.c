@@ -1,6 +1,4 @@
-/* Saving. In order: the part is opened (aside.h) → the state is described and its copy
- * begun (image_source.h) → header, chunks as they come out of the copy, trailer into the part →
- * flush → read back → rename → flush of the folder. */
+/* The snapshot writer: the header, the chunks as they come out of the copy, and the trailer. */
 #include "storage/image/image.h"
 
 #include "base/check.h"
@@ -9,16 +7,14 @@
 #include "storage/image/image_read.h"
 #include "storage/image/image_source.h"
 
-#include <stdatomic.h>
 #include <string.h>
 
 struct writer {
     struct vxc_store *store; /* borrowed */
     const struct vxc_image_progress *progress;
-    struct vxc_aside *aside;        /* borrowed */
-    _Atomic uint64_t *stored_bytes; /* borrowed; NULL = nobody reads along */
+    struct vxc_image_sink sink;
     struct vxc_image_source source;
-    struct vxc_image_info info; /* what goes into the file */
+    struct vxc_image_info *info; /* borrowed */
     EVP_MD_CTX *sha;
     uint8_t *raw;
     uint8_t *stored;
@@ -29,26 +25,17 @@ struct writer {
 /* Adds bytes to the file and to its SHA-256. */
 static int put(struct writer *w, const void *bytes, size_t size, struct vxc_error *err)
 {
-    int rv;
-
     if (EVP_DigestUpdate(w->sha, bytes, size) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
     }
-    rv = vxc_aside_write(w->aside, w->info.file_bytes, bytes, size, err);
-    if (rv != 0) {
-        return rv;
-    }
-    w->info.file_bytes += size;
-    if (w->stored_bytes != NULL) {
-        atomic_store(w->stored_bytes, w->info.file_bytes);
-    }
-    return 0;
+    w->info->file_bytes += size;
+    return w->sink.put(w->sink.data, bytes, size, err);
 }
 
 static int put_header(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
-    int rv = vxc_image_header_encode(&w->info, &bytes);
+    int rv = vxc_image_header_encode(w->info, &bytes);
 
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : put(w, bytes.data, bytes.size, err);
     vxc_buffer_free(&bytes);
@@ -57,24 +44,24 @@ static int put_header(struct writer *w, struct vxc_error *err)
 
 static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
 {
-    struct vxc_image_chunk chunk = {.number = (uint32_t)w->info.chunks, .raw_size = raw_size};
+    struct vxc_image_chunk chunk = {.number = (uint32_t)w->info->chunks, .raw_size = raw_size};
     uint8_t *stored = w->stored + VXC_IMAGE_CHUNK_HEAD_SIZE;
 
-    chunk.packed = vxc_image_pack(w->info.compression, w->raw, raw_size, stored,
-                                  vxc_image_stored_size_max(&w->info), &chunk.stored_size);
+    chunk.packed = vxc_image_pack(w->info->compression, w->raw, raw_size, stored,
+                                  vxc_image_stored_size_max(w->info), &chunk.stored_size);
     if (!chunk.packed) {
         chunk.stored_size = raw_size;
         memcpy(stored, w->raw, raw_size);
     }
     vxc_image_chunk_encode(&chunk, stored, w->stored);
-    w->info.chunks++;
-    w->info.raw_bytes += raw_size;
+    w->info->chunks++;
+    w->info->raw_bytes += raw_size;
     return put(w, w->stored, VXC_IMAGE_CHUNK_HEAD_SIZE + chunk.stored_size, err);
 }
 
 static int tell_written(struct writer *w, uint64_t expected, struct vxc_error *err)
 {
-    const uint64_t done = w->info.raw_bytes;
+    const uint64_t done = w->info->raw_bytes;
 
     return vxc_image_tell(w->progress, VXC_IMAGE_WRITING, done, done < expected ? expected : done,
                           err);
@@ -82,14 +69,14 @@ static int tell_written(struct writer *w, uint64_t expected, struct vxc_error *e
 
 static int put_chunks(struct writer *w, struct vxc_error *err)
 {
-    size_t size = w->info.chunk_size;
+    size_t size = w->info->chunk_size;
     int rv = 0;
 
-    while (rv == 0 && size == w->info.chunk_size) {
-        if (w->info.chunks > UINT32_MAX) {
-            return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for a snapshot", w->aside->path);
+    while (rv == 0 && size == w->info->chunk_size) {
+        if (w->info->chunks > UINT32_MAX) {
+            return vxc_error_set(err, VXC_ETOOBIG, "the state is too large for a snapshot");
         }
-        rv = vxc_store_copy_read(&w->source.copy, w->raw, w->info.chunk_size, &size, err);
+        rv = vxc_store_copy_read(&w->source.copy, w->raw, w->info->chunk_size, &size, err);
         if (rv == 0 && size > 0) {
             rv = put_chunk(w, (uint32_t)size, err);
             rv = rv != 0 ? rv : tell_written(w, w->source.size, err);
@@ -101,99 +88,90 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
 static int put_trailer(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
-    uint64_t at = w->info.file_bytes;
-    int rv = vxc_image_trailer_begin(&w->info, &bytes);
+    int rv = vxc_image_trailer_begin(w->info, &bytes);
 
     if (rv == 0 && (EVP_DigestUpdate(w->sha, bytes.data, bytes.size) != 1 ||
-                    EVP_DigestFinal_ex(w->sha, w->info.sha256, NULL) != 1)) {
+                    EVP_DigestFinal_ex(w->sha, w->info->sha256, NULL) != 1)) {
         rv = VXC_ENOMEM;
     }
-    rv = rv != 0 ? rv : vxc_image_trailer_seal(w->info.sha256, &bytes);
+    rv = rv != 0 ? rv : vxc_image_trailer_seal(w->info->sha256, &bytes);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "out of memory");
     } else {
-        rv = vxc_aside_write(w->aside, at, bytes.data, bytes.size, err);
-        w->info.file_bytes = at + bytes.size;
+        w->info->file_bytes += bytes.size;
+        rv = w->sink.put(w->sink.data, bytes.data, bytes.size, err);
     }
     vxc_buffer_free(&bytes);
     return rv;
 }
 
-static int write_part(struct writer *w, struct vxc_error *err)
+static int write_all(struct writer *w, struct vxc_error *err)
 {
     int rv;
 
-    w->raw = vxc_malloc(w->info.chunk_size);
-    w->stored = vxc_malloc(VXC_IMAGE_CHUNK_HEAD_SIZE + vxc_image_stored_size_max(&w->info));
+    w->raw = vxc_malloc(w->info->chunk_size);
+    w->stored = vxc_malloc(VXC_IMAGE_CHUNK_HEAD_SIZE + vxc_image_stored_size_max(w->info));
     w->sha = EVP_MD_CTX_new();
     if (w->raw == NULL || w->stored == NULL || w->sha == NULL ||
         EVP_DigestInit_ex(w->sha, EVP_sha256(), NULL) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = vxc_image_source_open(&w->source, w->store, w->progress, &w->info, err);
+    rv = vxc_image_source_open(&w->source, w->store, w->progress, w->info, err);
     if (rv != 0) {
         return rv;
     }
     rv = put_header(w, err);
     rv = rv != 0 ? rv : put_chunks(w, err);
     vxc_store_copy_end(&w->source.copy);
-    rv = rv != 0 ? rv : put_trailer(w, err);
-    return rv != 0 ? rv : vxc_aside_flush(w->aside, err);
+    return rv != 0 ? rv : put_trailer(w, err);
 }
 
-/* Reads the flushed file from its beginning, before it gets its name. One that only passes through
- * here is checked by whoever keeps it, against the checksum of what was written. */
-static int check_part(struct writer *w, struct vxc_image_info *info, struct vxc_error *err)
+int vxc_image_stream(struct vxc_store *store, struct vxc_image_sink sink,
+                     const struct vxc_image_write_options *options,
+                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                     struct vxc_error *err)
 {
+    struct writer w = {.store = store, .sink = sink, .progress = progress, .info = info};
     int rv;
 
-    if (w->aside->passing) {
-        *info = w->info;
-        return 0;
-    }
-    rv = vxc_image_inspect_aside(w->aside, w->progress, info, err);
-
-    if (rv == 0 && (info->file_bytes != w->info.file_bytes || info->chunks != w->info.chunks ||
-                    memcmp(info->sha256, w->info.sha256, sizeof info->sha256) != 0)) {
-        rv = vxc_error_set(
-            err, VXC_ECORRUPT,
-            "%s: verification failed: the data read back differs from the data written",
-            w->aside->path);
-    }
-    return rv;
-}
-
-/* ---- all of it ---- */
-
-int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
-                          const struct vxc_image_write_options *options,
-                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                          struct vxc_error *err)
-{
-    struct writer w = {.store = store, .aside = aside, .progress = progress};
-    struct vxc_image_info written;
-    int rv;
-
-    vxc_check((unsigned)options->compression < VXC_IMAGE_COMPRESSIONS);
-    w.stored_bytes = options->stored;
-    w.info.version = VXC_IMAGE_VERSION;
-    w.info.compression = options->compression;
-    w.info.chunk_size = options->chunk_size == 0 ? VXC_IMAGE_CHUNK_SIZE : options->chunk_size;
-    vxc_check(w.info.chunk_size >= VXC_IMAGE_CHUNK_SIZE_MIN);
-    vxc_check(w.info.chunk_size <= VXC_IMAGE_CHUNK_SIZE_MAX);
-    memcpy(w.info.cluster_id, options->cluster_id, sizeof w.info.cluster_id);
-    w.info.node_id = options->node_id;
-    w.info.origin = options->origin;
-    w.info.saved_at_us = options->saved_at_us;
-    rv = write_part(&w, err);
-    rv = rv != 0 ? rv : check_part(&w, &written, err);
-    if (rv == 0 && info != NULL) {
-        *info = written;
-    }
+    *info = (struct vxc_image_info){.version = VXC_IMAGE_VERSION,
+                                    .compression = options->compression,
+                                    .chunk_size = options->chunk_size == 0 ? VXC_IMAGE_CHUNK_SIZE
+                                                                           : options->chunk_size,
+                                    .node_id = options->node_id,
+                                    .origin = options->origin,
+                                    .saved_at_us = options->saved_at_us};
+    memcpy(info->cluster_id, options->cluster_id, sizeof info->cluster_id);
+    vxc_check((unsigned)info->compression < VXC_IMAGE_COMPRESSIONS);
+    vxc_check(info->chunk_size >= VXC_IMAGE_CHUNK_SIZE_MIN);
+    vxc_check(info->chunk_size <= VXC_IMAGE_CHUNK_SIZE_MAX);
+    rv = write_all(&w, err);
     EVP_MD_CTX_free(w.sha);
     vxc_free(w.stored);
     vxc_free(w.raw);
     return rv;
+}
+
+/* ---- to a file ---- */
+
+int vxc_image_publish(struct vxc_aside *aside, const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
+                      const struct vxc_image_progress *progress, struct vxc_error *err)
+{
+    struct vxc_image_info info;
+    int rv = vxc_aside_flush(aside, err);
+
+    rv = rv != 0 ? rv : vxc_image_inspect_aside(aside, progress, &info, err);
+    if (rv == 0 && memcmp(info.sha256, sha256, sizeof info.sha256) != 0) {
+        rv = vxc_error_set(err, VXC_ECORRUPT,
+                           "%s: checksum mismatch: the file differs from the node's snapshot",
+                           aside->path);
+    }
+    return rv != 0 ? rv : vxc_aside_publish(aside, err);
+}
+
+static int put_aside(void *data, const void *bytes, size_t size, struct vxc_error *err)
+{
+    return vxc_aside_write(data, bytes, size, err);
 }
 
 int vxc_image_write(struct vxc_store *store, const char *path,
@@ -202,11 +180,15 @@ int vxc_image_write(struct vxc_store *store, const char *path,
                     struct vxc_error *err)
 {
     struct vxc_aside aside;
-    int rv = options->passing ? vxc_aside_open(&aside, path, true, err)
-                              : vxc_aside_open_destination(&aside, path, err);
+    const struct vxc_image_sink sink = {&aside, put_aside};
+    struct vxc_image_info written;
+    int rv = vxc_aside_open_destination(&aside, path, err);
 
-    rv = rv != 0 ? rv : vxc_image_write_aside(store, &aside, options, progress, info, err);
-    rv = rv != 0 ? rv : vxc_aside_publish(&aside, err);
+    rv = rv != 0 ? rv : vxc_image_stream(store, sink, options, progress, &written, err);
+    rv = rv != 0 ? rv : vxc_image_publish(&aside, written.sha256, progress, err);
     vxc_aside_close(&aside);
+    if (rv == 0 && info != NULL) {
+        *info = written;
+    }
     return rv;
 }

@@ -20,6 +20,7 @@ from old_build import PEER_VERSION, STATE_FORMAT
 from cluster import HANG_TIMEOUT, Cluster, eventually
 from network import HANG_SECONDS
 from resource_server import Resource
+from site_steps import cut_power
 
 ALL: list["Scenario"] = []
 OUTCOME_UNKNOWN = 124  # exit status of vxc
@@ -579,17 +580,22 @@ def thin_link(t):
         t.pause(0.3, 0.5)
 
 
-@scenario(10, "install", options=["--rate", "400"])
-def left_behind(t):
-    """A backup is down until the log has gone on without it; the image that it needs then is interrupted."""
-    node = t.random.choice(t.cluster.others(t.cluster.primary()))
-    behind = t.cluster.status_of(node)["last_index"] + 1000  # more than it may still get before it is killed
+def leave_behind(t, node):
+    """Kills the node, and writes until the primary has compacted what it lacks."""
+    behind = t.cluster.status_of(t.cluster.primary())["last_index"] + 1000  # more than it may still get before it is killed
     node.kill()
     imports = 0
     while t.cluster.status_of(t.cluster.primary())["log_first_index"] <= behind and imports < 40:
         fill_by_import(t, "bulk%d" % (imports % 4))
         imports += 1
     t.check("the log has gone on", imports < 40, "%d times 32 MB" % imports)
+
+
+@scenario(10, "install", options=["--rate", "400"])
+def left_behind(t):
+    """A backup is down until the log has gone on without it; the image that it needs then is interrupted."""
+    node = t.random.choice(t.cluster.others(t.cluster.primary()))
+    leave_behind(t, node)
     for _ in range(2):
         node.start()
         t.pause(0.3, 1.5)
@@ -633,6 +639,38 @@ def power_cut(t):
         t.pause(0.2, 1)
     t.check("control: files that were not flushed are lost", kept * 10 <= cuts * t.cluster.count,
             "%d cuts of %d nodes, %d files kept" % (cuts, t.cluster.count, kept))
+
+
+@scenario(10, "disk", disk_mib=1500, options=["--rate", "400"])
+def power_cut_in_transfer(t):
+    """The receiver of a snapshot loses power in the middle of it, then the sender, then both."""
+    node = t.random.choice(t.cluster.others(t.cluster.primary()))
+    leave_behind(t, node)
+    part = Path(node.data) / "incoming" / "image.part"
+
+    def is_receiving():
+        try:
+            return "image_fetch_begun" in node.log_text()[logged:] and part.stat().st_size > 8 << 20
+        except FileNotFoundError:
+            return "image_fetched" in node.log_text()[logged:]
+
+    for cuts_receiver, cuts_sender in (True, False), (False, True), (True, True):
+        if "image_fetched" in node.log_text():
+            leave_behind(t, node)
+        logged = len(node.log_text())
+        sender = t.cluster.primary()
+        node.start()
+        eventually(is_receiving, "a part of the snapshot arrives")
+        victims = [node] * cuts_receiver + [sender] * cuts_sender
+        cut_power(victims)
+        node.kill()
+        if cuts_sender:
+            sender.start()
+        t.cluster.await_write()
+    node.start()
+    t.caught_up(node)
+    t.check("it installs a snapshot, and finds nothing corrupt",
+            "image_installed" in node.log_text() and "state_damaged" not in node.log_text())
 
 
 def fill_by_import(t, name, timeout=HANG_TIMEOUT):

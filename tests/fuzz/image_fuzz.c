@@ -1,11 +1,9 @@
 /* Any bytes as an image file: read to the end or refused with a code, never a crash, never more
  * memory than a header vouches for. Read twice: as they are, and with all checksums put right, so
- * that what lies behind them is reached. And as pieces that arrive: whatever a reader takes arrives
- * whole, whatever arrives is in the file byte by byte. */
+ * that what lies behind them is reached. And as a stream in pieces, which must end like the file. */
 #define _GNU_SOURCE /* memfd_create */
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "storage/image/image_arrival.h"
 #include "storage/image/image_read.h"
 
 #include <stdint.h>
@@ -16,66 +14,58 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* True when all of it arrived. The first byte says in pieces of which size. */
-static bool arrive(const uint8_t *data, size_t size)
+struct stream {
+    const uint8_t *data;
+    size_t left, piece;
+};
+
+static size_t read_piece(void *data, void *out, size_t size)
 {
-    struct vxc_image_arrival arrival = {.file_bytes = size};
-    const size_t piece = size == 0 ? 1 : (size_t)data[0] * 7 + 1;
+    struct stream *s = data;
+
+    size = size < s->piece ? size : s->piece;
+    size = size < s->left ? size : s->left;
+    if (size > 0) {
+        memcpy(out, s->data, size);
+        s->data += size;
+        s->left -= size;
+    }
+    return size;
+}
+
+static int read_to_end(struct vxc_image_reader *reader)
+{
     struct vxc_error err;
-    bool ended;
+    struct vxc_slice raw;
+    int rv;
 
-    arrival.fd = memfd_create("arrival", MFD_CLOEXEC);
-    if (arrival.fd < 0) {
-        abort();
-    }
-    while (vxc_image_arrival_next(&arrival) < size) {
-        const uint64_t at = vxc_image_arrival_next(&arrival);
-        const size_t left = size - (size_t)at;
-
-        if (vxc_image_arrival_take(&arrival, vxc_slice(data + at, left < piece ? left : piece),
-                                   &err) != 0) {
-            break;
-        }
-    }
-    for (uint64_t at = 0; at < arrival.good; at++) {
-        uint8_t byte;
-
-        if (pread(arrival.fd, &byte, 1, (off_t)at) != 1 || byte != data[at]) {
+    while ((rv = vxc_image_reader_next(reader, &raw, &err)) == 0) {
+        if (raw.size == 0 || raw.size > reader->info.chunk_size) {
             abort();
         }
     }
-    ended = arrival.ended;
-    if (ended && arrival.good != size) {
-        abort();
-    }
-    vxc_image_arrival_end(&arrival);
-    return ended;
+    vxc_image_reader_close(reader);
+    return rv;
 }
 
 static void read_image(const uint8_t *data, size_t size)
 {
+    struct stream stream = {data, size, size == 0 ? 1 : (size_t)data[0] * 7 + 1};
+    const struct vxc_image_input input = {&stream, read_piece};
     struct vxc_image_reader reader;
     struct vxc_error err;
-    struct vxc_slice raw;
-    const bool arrived = arrive(data, size);
-    int rv;
+    int of_file, of_stream;
     int fd = memfd_create("image", MFD_CLOEXEC);
 
     if (fd < 0 || write(fd, data, size) != (ssize_t)size) {
         abort();
     }
-    if (vxc_image_reader_begin(fd, "fuzz", &reader, &err) != 0) {
-        return;
-    }
-    while ((rv = vxc_image_reader_next(&reader, &raw, &err)) == 0) {
-        if (raw.size == 0 || raw.size > reader.info.chunk_size) {
-            abort();
-        }
-    }
-    if (rv == VXC_ENOTFOUND && !arrived) {
+    of_file = vxc_image_reader_begin(fd, "fuzz", &reader, &err);
+    of_file = of_file != 0 ? of_file : read_to_end(&reader);
+    of_stream = vxc_image_reader_attach(&input, NULL, 0, &reader, &err);
+    if (of_file != (of_stream != 0 ? of_stream : read_to_end(&reader))) {
         abort();
     }
-    vxc_image_reader_close(&reader);
 }
 
 /* Header and chunks as far as their sizes lead; what follows counts as the trailer. */

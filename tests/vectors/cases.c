@@ -301,7 +301,7 @@ static const struct vector all_vectors[] = {
     REQUEST("status", STATUS, status),
     REQUEST("dump", DUMP, dump, .cursor = NONE, .limit = 1000),
     /* ---- snapshots ---- */
-    REQUEST("snapshot_begin", SNAPSHOT_BEGIN, snapshot_begin, .compression = 1),
+    REQUEST("snapshot_begin", SNAPSHOT_BEGIN, snapshot_begin, .compression = 1, .stream = true),
     RECORD("snapshot_info", SNAPSHOT_INFO, snapshot_info, .id = 3, .ready = true, .step = 2, .done = 4096, .total = 4096, .index = 1000, .term = 2, .file_bytes = 4500, .sha256 = S(ID_16 ID_16)),
     RECORD("snapshot_info_copying", SNAPSHOT_INFO, snapshot_info, .id = 3, .step = 0, .done = 1, .total = 4096),
     REQUEST("snapshot_get", SNAPSHOT_GET, snapshot_get, .id = 3),
@@ -358,9 +358,9 @@ static const struct vector all_vectors[] = {
     EVENT("peer_digest", PEER_DIGEST, peer_digest, .index = 1000, .digest = 12345),
     EVENT("peer_members", PEER_MEMBERS, peer_members, .members = {1, S("\10\0\0\0\2\0\0\0\0\0\0\0\15\0\0\00010.0.0.2:7400")}, .cluster_id = S(ID_16)),
     EVENT("peer_lack", PEER_LACK, peer_lack, .code = -4),
-    EVENT("peer_image", PEER_IMAGE, peer_image, .term = 3, .image = 1, .file_bytes = 4500, .index = 1000, .index_term = 2, .configuration_index = 1, .configuration = S("\1")),
-    EVENT("peer_image_want", PEER_IMAGE_WANT, peer_image_want, .index = 1000),
-    EVENT("peer_image_read", PEER_IMAGE_READ, peer_image_read, .image = 1, .offset = 0, .size = 1048576),
+    EVENT("peer_image", PEER_IMAGE, peer_image, .term = 3, .image = 1, .file_bytes = 4500, .index = 1000, .index_term = 2, .configuration_index = 1, .configuration = S("\1"), .state_bytes = 9000),
+    EVENT("peer_image_want", PEER_IMAGE_WANT, peer_image_want, .index = 1000, .stream = true, .image = 1, .offset = 200),
+    EVENT("peer_image_read", PEER_IMAGE_READ, peer_image_read, .image = 1, .offset = 300, .size = 1048576, .stored = 200),
     EVENT("peer_image_bytes", PEER_IMAGE_BYTES, peer_image_bytes, .image = 1, .offset = 0, .code = 0, .bytes = S("abc")),
     EVENT("peer_disk_full", PEER_DISK_FULL, peer_disk_full, .free_bytes = 4096),
     EVENT("peer_lag", PEER_LAG, peer_lag, .term = 3, .nonce = 9, .asked_ms = 5000, .confirmed_ms = {true, 70000}, .round_trip_ms = 200),
@@ -457,6 +457,7 @@ static const struct edge all_edges[] = {
     PAYLOAD("legacy_bytes_behind", 0, VXC_KIND_LEGACY_MAP_GET, LEGACY_GET_UK "more"),
     PAYLOAD("extension_bytes_behind", 0, VXC_KIND_MAP_GET, GET_M_K "more"),
     PAYLOAD("extension_fields_missing", 0, VXC_KIND_MAP_PUT, GET_M_K "\1\0\0\0v"),
+    PAYLOAD("snapshot_begin_staged", 0, VXC_KIND_SNAPSHOT_BEGIN, "\1"),
     PAYLOAD("extension_payload_missing", 0, VXC_KIND_MAP_SCAN, ""),
 };
 /* clang-format on */

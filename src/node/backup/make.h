@@ -1,7 +1,6 @@
-/* One backup, from the question to the file. The node makes an image of its state beside its data,
- * and this thread brings it into the folder: written aside, flushed, read back and renamed
- * (storage/image/aside.h). So a folder that answers slowly, or not at all, holds up nobody else:
- * neither the state, whose old pages nobody keeps, nor the end of the node. */
+/* Makes one backup. The node streams a snapshot to this thread, which writes it to the directory
+ * (storage/image/aside.h). To the node it is a client like any other, so a directory that responds
+ * slowly or not at all blocks neither writes nor a shutdown. */
 #ifndef VXC_NODE_BACKUP_MAKE_H
 #define VXC_NODE_BACKUP_MAKE_H
 

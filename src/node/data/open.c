@@ -181,8 +181,7 @@ void vxc_node_close_storage(struct vxc_node *n)
 
 int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_snapshots_options options = {.store = n->store,
-                                            .clock = n->clock,
+    struct vxc_snapshots_options options = {.clock = n->clock,
                                             .logger = &n->logger,
                                             .node_id = n->options.node_id,
                                             .data = n,

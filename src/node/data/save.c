@@ -8,19 +8,17 @@
 
 struct order {
     struct vxc_node *node;
-    const char *path;
-    uint8_t compression;
-    void *data;
-    vxc_snapshots_done_cb on_done;
+    struct vxc_snapshot_request request;
     struct vxc_error *err;
     int code;
 };
 
-/* On the driver. What was acknowledged until now is applied, so a commit of that holds it. */
+/* On the driver. */
 static void begin(void *data)
 {
     struct order *o = data;
     struct vxc_node *n = o->node;
+    uint64_t id;
 
     if (n->state == VXC_STATE_STOPPED) {
         o->code = vxc_error_set(o->err, VXC_ECLOSED, "the node has been stopped");
@@ -30,22 +28,17 @@ static void begin(void *data)
         o->code = vxc_error_set(o->err, VXC_EBUSY, "the state of this node is being repaired");
         return;
     }
-    o->code = vxc_snapshots_save(n->snapshots, o->path, o->compression, vxc_fsm_cluster_id(n->fsm),
-                                 o->data, o->on_done, o->err);
-    if (o->code == 0) {
-        vxc_snapshots_await(n->snapshots, vxc_replica_ask_commit(n->replica));
-        vxc_loop_wake(n->loop);
-    }
+    o->code = vxc_snapshots_begin(n->snapshots, &o->request, &id, o->err);
+    vxc_loop_wake(n->loop);
 }
 
 static int order(struct vxc_node *n, const char *path, int compression, void *data,
                  vxc_snapshots_done_cb on_done, struct vxc_error *err)
 {
-    struct order o = {.node = n,
-                      .compression = (uint8_t)compression,
-                      .data = data,
-                      .on_done = on_done,
-                      .err = err};
+    struct order o = {
+        .node = n,
+        .request = {.compression = (uint8_t)compression, .on_done = on_done, .data = data},
+        .err = err};
     char *absolute;
 
     if (!vxc_node_is_started(n) || path == NULL || path[0] == '\0') {
@@ -56,7 +49,7 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
     if (compression < 0 || compression >= VXC_IMAGE_COMPRESSIONS) {
         return vxc_error_set(err, VXC_EINVAL, "unknown compression type %d", compression);
     }
-    o.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
+    o.request.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
     if (absolute == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }

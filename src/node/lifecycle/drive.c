@@ -59,8 +59,7 @@ static uint64_t turn_replica(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
-    vxc_snapshots_pace(n->snapshots, n->fsm, 0);
-    wait_ms = vxc_snapshots_turn(n->snapshots, n->replica);
+    wait_ms = vxc_snapshots_turn(n->snapshots, 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
     vxc_node_warn_of_access(n);
     vxc_node_log_failover(n);

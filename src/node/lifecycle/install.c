@@ -151,7 +151,7 @@ static void close_replica_and_storage(struct vxc_node *n)
 {
     if (vxc_node_has_replica(n)) {
         vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
-        vxc_snapshots_set_store(n->snapshots, NULL);
+        vxc_snapshots_attach(n->snapshots, NULL, NULL, NULL);
         vxc_node_stop_replica(n);
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
     }

@@ -70,14 +70,8 @@ done
 ok 'not all of it'
 member_start "$backup"
 check 'killed in the middle, it goes on where it was' eventually member_said image_fetch_resumed "$backup"
-# One part may have been half written.
-goes_on_with_all() {
-    local at
-    at=$(sed -n 's/.* image_fetch_resumed .* at=\([0-9]*\).*/\1/p' "$work/$backup.log" | tail -n 1)
-    [ "$at" -le "$had" ] && [ "$at" -gt $((had - 1100000)) ]
-}
-check 'with all that had arrived' goes_on_with_all
 check 'and installs the image' wait_until 90 member_said image_installed "$backup"
+check 'from the interrupted transfer' member_said 'image_fetched .* resumed_at=[1-9]' "$backup"
 check 'the writer was served all the time' kill -0 "$writer"
 writer_end
 members_are_alike 'after the image'

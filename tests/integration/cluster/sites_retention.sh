@@ -67,15 +67,11 @@ write 34
 check "without remote standbys, the log is compacted and nothing is retained" wait_until "$hang_seconds" \
     voters_say '.log_first_index > 1 and .wan.log_retained_bytes == 0 and .wan.append_raw_bytes_total == 0'
 sites_add 1 b 4 "${options[@]}"
-touch "$work/4/outgoing" # in place of the directory, so that member 4 cannot create a snapshot
 sites_add 1 b 5 "${options[@]}"
 sites_add 1 b 6 "${options[@]}"
-rm "$work/4/outgoing"
 members_are_alike "new site"
 equal "the first member of a new site fetches from the primary" 1 "$(fetched_from 123 4)"
-check "the second asks the first" member_said 'image_wanted .*peer=4 ' 5
-equal "it falls back to the primary when that fails" 1 "$(fetched_from 123 5)"
-equal "the third fetches from the second, which is current" 1 "$(fetched_from 5 6)"
+equal "the others fetch within the site" 2 "$(fetched_from 45 5 6)"
 
 head -c 100000 /dev/zero | tr '\0' x >"$work/value"
 members_find_primary

@@ -33,7 +33,7 @@ static struct vxc_request full_request(int operation)
     r.what = 2;
     r.limit_rows = 11;
     r.limit_bytes = 22;
-    r.flags = VXC_REQUEST_WANT_OLD;
+    r.flags = VXC_REQUEST_WANT_OLD | VXC_REQUEST_STREAM;
     return r;
 }
 

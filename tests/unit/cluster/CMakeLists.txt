@@ -9,7 +9,7 @@ vxc_test(cluster compression LINK vxc_cluster)
 vxc_test(cluster source LINK vxc_cluster)
 vxc_test(cluster enrollment SOURCES ../consensus/cluster.c ../consensus/world.c LINK vxc_cluster)
 vxc_test(cluster formation LINK vxc_cluster)
-vxc_test(cluster pace LINK vxc_cluster -Wl,--wrap=nanosleep -Wl,--wrap=vxc_stall_faults)
+vxc_test(cluster pace LINK vxc_cluster -Wl,--wrap=nanosleep,--wrap=clock_gettime -Wl,--wrap=vxc_stall_faults)
 vxc_test(cluster proof LINK vxc_cluster)
 vxc_test(cluster secret LINK vxc_cluster)
 vxc_test(cluster cluster COST 25 SOURCES ${CALLER} LINK vxc_node Threads::Threads)
@@ -17,5 +17,6 @@ vxc_test(cluster fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
 vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
-    -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work)
+    -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work
+    -Wl,--wrap=vxc_replica_offer_image)
 vxc_test(cluster snapshot SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)

@@ -1,4 +1,4 @@
-/* Fetching an image over a link that loses, cuts and spoils. */
+/* Fetching a snapshot over a link that loses and corrupts, from a streaming and a released peer. */
 #include "unit/storage/state_model.h"
 
 #include <fcntl.h>
@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/limits.h"
+#include "base/order.h"
 #include "cluster/fetch.h"
 #include "lib/environment.h"
 #include "storage/image/image.h"
@@ -38,9 +39,12 @@ struct fixture {
     int sent_count;
     bool receiving; /* a frame is arriving */
     uint64_t wants, reads, most_under_way;
+    uint64_t stored;       /* the highest that a read has reported */
+    uint64_t first_offset; /* of the first read since `reads` was 0 */
 };
 
 static atomic_bool disk_blocks;
+static bool streams; /* the peer does */
 
 __typeof__(vxc_disk_trickle) __real_vxc_disk_trickle, __wrap_vxc_disk_trickle;
 
@@ -79,7 +83,11 @@ static int keep_sent(void *data, uint64_t peer, const struct vxc_message *messag
     } else {
         assert_int_equal(message->kind, VXC_KIND_PEER_IMAGE_READ);
         assert_in_range(message->peer_image_read.size, 1, VXC_PEER_IMAGE_READ_SIZE);
-        f->reads++;
+        assert_in_range(message->peer_image_read.offset + message->peer_image_read.size,
+                        message->peer_image_read.stored,
+                        message->peer_image_read.stored + VXC_SNAPSHOT_BUFFER_BYTES);
+        f->stored = vxc_max_u64(f->stored, message->peer_image_read.stored);
+        f->first_offset = f->reads++ == 0 ? message->peer_image_read.offset : f->first_offset;
         f->most_under_way = (uint64_t)f->sent_count > f->most_under_way ? (uint64_t)f->sent_count
                                                                         : f->most_under_way;
     }
@@ -177,7 +185,8 @@ static void give_name(struct fixture *f, uint64_t name)
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
 
     m.peer_image.image = name;
-    m.peer_image.file_bytes = f->size;
+    m.peer_image.file_bytes = streams ? 0 : f->size;
+    m.peer_image.state_bytes = streams ? f->info.raw_bytes : 0;
     m.peer_image.index = f->info.applied_index;
     m.peer_image.index_term = f->info.applied_term;
     vxc_fetch_on_message(f->fetch, PEER, &m);
@@ -217,9 +226,14 @@ static void answer(struct fixture *f, const struct vxc_message *m)
         }
     } else if (r->image != f->name) {
         give_bytes(f, r->image, r->offset, VXC_ENOTFOUND, NULL, 0);
-    } else {
-        assert_true(r->offset + r->size <= f->size);
+    } else if (r->offset + r->size <= f->size) {
         give_bytes(f, r->image, r->offset, 0, f->bytes + r->offset, r->size);
+    } else {
+        assert_true(streams);
+        if (r->offset < f->size) {
+            give_bytes(f, r->image, r->offset, 0, f->bytes + r->offset, f->size - r->offset);
+        }
+        give_bytes(f, r->image, vxc_max_u64(r->offset, f->size), 0, NULL, 0);
     }
 }
 
@@ -239,16 +253,49 @@ static enum vxc_fetch_state go_on(struct fixture *f, int answers)
             (void)vxc_fetch_turn(f->fetch);
             (void)poll(NULL, 0, 1);
         } else if (f->sent_count == 0) {
-            pass_time(f, VXC_PEER_IMAGE_RETRY_MS);
+            (void)poll(NULL, 0, 1); /* for the thread */
+            pass_time(f, VXC_PEER_IMAGE_RETRY_MS / 10);
         } else if (answers-- > 0) {
             struct vxc_message m = take_sent(f);
 
+            answers += m.kind == VXC_KIND_PEER_IMAGE_WANT && state == VXC_FETCH_FETCHING;
             answer(f, &m);
         } else {
             break;
         }
     }
     return state;
+}
+
+static void await_state(struct fixture *f, enum vxc_fetch_state state)
+{
+    for (const time_t start_s = test_now_s(); vxc_fetch_state(f->fetch) != state;
+         test_check_hang(start_s)) {
+        (void)vxc_fetch_turn(f->fetch);
+        (void)poll(NULL, 0, 1);
+    }
+}
+
+static const char *part_of(const struct fixture *f)
+{
+    static char path[4300];
+
+    (void)snprintf(path, sizeof path, "%s/image.part", f->incoming);
+    return path;
+}
+
+/* Returns when the thread has unpacked most of these pieces. */
+static void receive_pieces(struct fixture *f, int pieces)
+{
+    struct stat status;
+
+    assert_int_equal(go_on(f, 1 + pieces), VXC_FETCH_FETCHING);
+    for (const time_t start_s = test_now_s();
+         stat(part_of(f), &status) != 0 ||
+         status.st_size < pieces * (off_t)VXC_MIB - (off_t)VXC_MIB / 4;
+         test_check_hang(start_s)) {
+        (void)poll(NULL, 0, 1);
+    }
 }
 
 /* The state lies there, whole. */
@@ -288,45 +335,45 @@ static void an_image_comes_in_pieces_a_few_at_a_time(void **state)
     init(&f, 9);
     begin(&f);
     assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
-    assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
+    receive_pieces(&f, 3);
     vxc_fetch_progress(f.fetch, &done, &total);
     assert_in_range(done, 1, total - 1);
-    assert_int_equal(total, f.size);
+    assert_int_equal(total, streams ? f.info.raw_bytes : f.size);
     (void)go_on(&f, 1000);
     check_ready(&f);
     assert_int_equal(f.most_under_way, VXC_PEER_IMAGE_INFLIGHT);
-    assert_int_equal(f.reads, (f.size + VXC_PEER_IMAGE_READ_SIZE - 1) / VXC_PEER_IMAGE_READ_SIZE);
-    assert_int_equal(f.wants, 1);
+    assert_in_range(f.reads - f.size / VXC_PEER_IMAGE_READ_SIZE, 1,
+                    streams ? 1 + VXC_PEER_IMAGE_INFLIGHT : 1);
     deinit(&f);
 }
 
-static void it_is_unpacked_while_it_arrives(void **state)
+static void the_state_is_the_only_large_file(void **state)
 {
-    struct stat status = {0};
+    struct stat part, unpacked;
     struct fixture f;
-    char part[4300];
+    char path[4300];
 
     (void)state;
     init(&f, 9);
     begin(&f);
-    assert_int_equal(go_on(&f, 6), VXC_FETCH_FETCHING);
-    (void)snprintf(part, sizeof part, "%s/state/data.mdb.part", f.incoming);
-    for (int ms = 0; ms < TEST_HANG_MS && (stat(part, &status) != 0 || status.st_size == 0); ms++) {
-        (void)poll(NULL, 0, 1);
-    }
-    assert_int_not_equal(status.st_size, 0);
+    receive_pieces(&f, 5);
+    assert_int_equal(stat(part_of(&f), &part), 0);
+    (void)snprintf(path, sizeof path, "%s/state", f.incoming);
+    assert_int_not_equal(access(path, F_OK), 0);
     (void)go_on(&f, 1000);
     check_ready(&f);
+    (void)snprintf(path, sizeof path, "%s/state/data.mdb", f.incoming);
+    assert_int_equal(stat(path, &unpacked), 0);
+    assert_int_equal(unpacked.st_ino, part.st_ino);
     deinit(&f);
 }
 
 static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
 {
     struct fixture f;
-    uint64_t done, total;
 
     (void)state;
-    init(&f, 35);
+    init(&f, 12);
     disk_blocks = true;
     begin(&f);
     while (f.sent_count > 0) {
@@ -335,56 +382,11 @@ static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
         answer(&f, &m);
     }
     pass_time(&f, 2 * VXC_PEER_IMAGE_SILENCE_MS);
-    vxc_fetch_progress(f.fetch, &done, &total);
     disk_blocks = false;
-    assert_in_range(done, 1, 34 * VXC_MIB);
+    assert_int_equal(f.reads, VXC_SNAPSHOT_BUFFER_BYTES / VXC_PEER_IMAGE_READ_SIZE);
+    assert_int_equal(f.sent[0].peer_image_want.image, IMAGE); /* the peer keeps it */
     (void)go_on(&f, 1000);
     check_ready(&f);
-    deinit(&f);
-}
-
-static void the_received_file_is_truncated_before_it_is_closed(void **state)
-{
-    struct fixture f;
-    char path[4300];
-    int fd;
-
-    (void)state;
-    init(&f, 9);
-    begin(&f);
-    (void)go_on(&f, 2);
-    (void)snprintf(path, sizeof path, "%s/image.part", f.incoming);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    (void)go_on(&f, 1000);
-    check_ready(&f);
-    assert_in_range(lseek(fd, 0, SEEK_END), 0, 8 * VXC_MIB);
-    assert_int_equal(close(fd), 0);
-    deinit(&f);
-}
-
-/* Members of the same site wait for this one as long as its activity changes. */
-static void verification_counts_as_activity_for_a_limited_time(void **state)
-{
-    struct fixture f;
-    uint64_t before, soon, late;
-
-    (void)state;
-    init(&f, 2);
-    disk_blocks = true;
-    begin(&f);
-    while (f.sent_count > 0) {
-        const struct vxc_message m = take_sent(&f);
-
-        answer(&f, &m);
-    }
-    before = vxc_fetch_activity(f.fetch);
-    pass_time(&f, 100);
-    soon = vxc_fetch_activity(f.fetch);
-    pass_time(&f, VXC_SITE_IMAGE_STALL_MS);
-    late = vxc_fetch_activity(f.fetch);
-    disk_blocks = false;
-    (void)go_on(&f, 0);
-    assert_true(before < soon && soon == late);
     deinit(&f);
 }
 
@@ -400,16 +402,17 @@ static void hang_in_child(void)
     }
 }
 
-static void canceling_does_not_wait_for_the_verification(void **state)
+/* Members of the same site wait for this one as long as its activity changes. */
+static void a_verification_that_hangs_is_no_activity_and_can_be_canceled(void **state)
 {
     struct fixture f;
+    uint64_t before, soon;
     int ends[2];
     char byte;
 
     (void)state;
     init(&f, 1);
     assert_int_equal(pipe(ends), 0);
-    assert_int_equal(pthread_atfork(NULL, NULL, hang_in_child), 0);
     hang_fd = ends[1];
     begin(&f);
     while (f.sent_count > 0) {
@@ -418,6 +421,11 @@ static void canceling_does_not_wait_for_the_verification(void **state)
         answer(&f, &m);
     }
     assert_int_equal(read(ends[0], &byte, 1), 1);
+    before = vxc_fetch_activity(f.fetch);
+    pass_time(&f, 100);
+    soon = vxc_fetch_activity(f.fetch);
+    pass_time(&f, VXC_SITE_IMAGE_STALL_MS);
+    assert_true(before < soon && soon == vxc_fetch_activity(f.fetch));
     vxc_fetch_end(f.fetch);
     hang_fd = -1;
     assert_int_equal(close(ends[1]), 0);
@@ -430,22 +438,15 @@ static void canceling_does_not_wait_for_the_verification(void **state)
 static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
 {
     struct fixture f;
-    char path[4300];
 
     (void)state;
     init(&f, 9);
-    (void)snprintf(path, sizeof path, "%s/state", f.incoming);
-    assert_int_equal(mkdir(f.incoming, 0700), 0);
-    assert_int_equal(close(creat(path, 0600)), 0); /* in the way of the folder */
+    assert_int_equal(close(creat(f.incoming, 0600)), 0); /* in the way of the directory */
     begin(&f);
     assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
-    for (int ms = 0; ms < TEST_HANG_MS && vxc_fetch_state(f.fetch) == VXC_FETCH_FETCHING; ms++) {
-        (void)vxc_fetch_turn(f.fetch);
-        (void)poll(NULL, 0, 1);
-    }
-    assert_int_equal(unlink(path), 0);
-    assert_int_equal(rmdir(f.incoming), 0);
-    check_failed(&f, VXC_EEXISTS, "is not a directory");
+    await_state(&f, VXC_FETCH_FAILED);
+    assert_int_equal(unlink(f.incoming), 0);
+    check_failed(&f, VXC_EIO, "cannot create a file");
     deinit(&f);
 }
 
@@ -456,10 +457,7 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
     (void)state;
     init(&f, 6);
     for (int pieces = 0; pieces < 7; pieces++) {
-        uint64_t reads;
-
         f.sent_count = 0;
-        f.reads = 0;
         begin(&f);
         assert_int_equal(go_on(&f, 1 + pieces), VXC_FETCH_FETCHING);
         f.sent_count = 0; /* the connection is gone, and all that was under way */
@@ -469,11 +467,11 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
         }
         assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FETCHING);
         f.refuses = 0;
-        reads = f.reads;
+        f.reads = 0;
         (void)go_on(&f, 1000);
         check_ready(&f);
         /* nothing came twice */
-        assert_int_equal(f.reads - reads, 7 - pieces);
+        assert_int_equal(f.first_offset, (uint64_t)pieces * VXC_PEER_IMAGE_READ_SIZE);
     }
     deinit(&f);
 }
@@ -496,9 +494,13 @@ static void a_damaged_piece_is_refused_and_comes_again(void **state)
             spoiled[at] ^= 1;
             give_bytes(&f, IMAGE, r->offset, 0, spoiled, r->size);
         }
-        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FETCHING);
+        f.sent_count = 0;
+        f.reads = 0;
+        await_state(&f, VXC_FETCH_ASKING);
+        assert_in_range(f.sent[0].peer_image_want.offset, VXC_MIB + at - 2 * 65536, VXC_MIB + at);
         (void)go_on(&f, 1000);
         check_ready(&f);
+        assert_true(f.first_offset > VXC_MIB / 2);
         f.sent_count = 0;
     }
     free(spoiled);
@@ -518,7 +520,7 @@ static void what_was_not_asked_for_is_not_taken(void **state)
     give_bytes(&f, IMAGE + 1, 0, 0, f.bytes, 1000);
     give_bytes(&f, IMAGE, 1, 0, f.bytes, 1000);
     give_bytes(&f, IMAGE, 1 << 20, 0, f.bytes + (1 << 20), 1 << 20);
-    give_bytes(&f, IMAGE, 0, 0, f.bytes, 0);
+    give_bytes(&f, IMAGE, 1, 0, f.bytes, 0);
     give_bytes(&f, IMAGE, 0, VXC_EBUSY, f.bytes, 1000);
     m.peer_image_bytes.image = IMAGE;
     m.peer_image_bytes.bytes = vxc_slice(f.bytes, 1000);
@@ -619,9 +621,9 @@ static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void
     (void)state;
     init(&f, 3);
     vxc_fetch_begin(f.fetch, PEER, 1, 0, foreign);
-    (void)go_on(&f, 1000);
+    (void)go_on(&f, 2);
+    await_state(&f, VXC_FETCH_FAILED);
     check_failed(&f, VXC_EFOREIGN, "a different cluster");
-    assert_true(f.reads <= VXC_PEER_IMAGE_INFLIGHT);
     f.sent_count = 0;
     vxc_fetch_begin(f.fetch, PEER, 1, 0, NULL); /* a new member belongs to none yet */
     (void)go_on(&f, 1000);
@@ -656,7 +658,9 @@ static void announcements_to_the_engine_are_not_taken(void **state)
     m.peer_image.index++;
     m.peer_image.file_bytes = 3; /* no image is so small */
     vxc_fetch_on_message(f.fetch, PEER, &m);
-    check_failed(&f, VXC_ECORRUPT, "3 bytes");
+    (void)take_sent(&f);
+    (void)go_on(&f, 1);
+    await_state(&f, VXC_FETCH_ASKING); /* the header is incomplete */
     deinit(&f);
 }
 
@@ -690,42 +694,27 @@ static void restart(struct fixture *f)
     create(f);
 }
 
-static uint64_t arrived(struct fixture *f)
-{
-    uint64_t done;
-    uint64_t total;
-
-    vxc_fetch_progress(f->fetch, &done, &total);
-    return done;
-}
-
-/* Questions for what is behind `done` bytes. */
-static uint64_t questions(const struct fixture *f, uint64_t done)
-{
-    return (f->size - done + VXC_PEER_IMAGE_READ_SIZE - 1) / VXC_PEER_IMAGE_READ_SIZE;
-}
-
-static void a_restart_in_the_middle_goes_on_where_it_was(void **state)
+static void a_restart_continues_with_what_the_peer_must_still_have(void **state)
 {
     struct fixture f;
 
     (void)state;
     init(&f, 9);
-    for (int answers = 0; answers < 10; answers++) {
-        uint64_t done;
+    for (int pieces = 1; pieces < 9; pieces++) {
+        uint64_t stored;
 
+        f.stored = 0;
         begin(&f);
-        (void)go_on(&f, answers);
-        assert_int_not_equal(vxc_fetch_state(f.fetch), VXC_FETCH_READY);
-        done = arrived(&f);
+        receive_pieces(&f, pieces);
         restart(&f);
+        stored = vxc_max_u64(f.stored, (uint64_t)pieces * VXC_MIB / 3);
         begin(&f);
+        assert_int_equal(f.sent[0].peer_image_want.image, IMAGE);
+        assert_true(f.sent[0].peer_image_want.offset >= stored);
         (void)go_on(&f, 1000);
         check_ready(&f);
-        assert_true(done > 0 || answers < 3);
-        assert_int_equal(f.reads, questions(&f, done));
+        assert_true(f.first_offset >= stored);
         f.sent_count = 0;
-        f.reads = 0;
     }
     deinit(&f);
 }
@@ -737,42 +726,48 @@ static void another_image_than_before_the_restart_begins_anew(void **state)
     (void)state;
     init(&f, 5);
     begin(&f);
-    assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
+    receive_pieces(&f, 3);
     f.name = IMAGE + 1;
     restart(&f);
     begin(&f);
     (void)go_on(&f, 1000);
     check_ready(&f);
-    assert_int_equal(f.reads, questions(&f, 0));
+    assert_int_equal(f.first_offset, 0);
     deinit(&f);
 }
 
-static void what_a_power_failure_has_spoilt_comes_again(void **state)
+static void a_power_failure_that_loses_anything_starts_the_transfer_again(void **state)
 {
+    enum { BYTES, TAIL, STATE, RECORD, LOSSES };
     struct fixture f;
-    char part[4300];
-    uint64_t done;
-    FILE *file;
+    char record[4300];
 
     (void)state;
     init(&f, 6);
-    begin(&f);
-    assert_int_equal(go_on(&f, 5), VXC_FETCH_FETCHING);
-    done = arrived(&f);
-    vxc_fetch_free(f.fetch);
-    (void)snprintf(part, sizeof part, "%s/image.part", f.incoming);
-    file = fopen(part, "r+b");
-    assert_non_null(file);
-    assert_int_equal(fseek(file, (long)done / 2, SEEK_SET), 0);
-    assert_int_equal(fwrite("spoilt", 1, 6, file), 6);
-    assert_int_equal(fclose(file), 0);
-    f.sent_count = 0;
-    f.reads = 0;
-    create(&f);
-    begin(&f);
-    (void)go_on(&f, 1000);
-    check_ready(&f);
-    assert_in_range(f.reads, questions(&f, done / 2), questions(&f, 0));
+    (void)snprintf(record, sizeof record, "%s/image.source", f.incoming);
+    for (int loss = 0; loss < LOSSES; loss++) {
+        int fd;
+
+        begin(&f);
+        receive_pieces(&f, 4);
+        restart(&f);
+        fd = open(loss == RECORD ? record : part_of(&f), O_WRONLY | O_CLOEXEC);
+        assert_int_equal(loss == TAIL    ? ftruncate(fd, VXC_MIB)
+                         : loss == STATE ? unlink(part_of(&f))
+                                         : pwrite(fd, "lost", 4, loss == RECORD ? 33 : 6000) - 4,
+                         0);
+        assert_int_equal(close(fd), 0);
+        begin(&f);
+        if (loss != RECORD) {
+            (void)go_on(&f, 1);
+            f.sent_count = 0;
+            await_state(&f, VXC_FETCH_ASKING);
+        }
+        assert_int_equal(f.sent[0].peer_image_want.offset, 0);
+        (void)go_on(&f, 1000);
+        check_ready(&f);
+        f.sent_count = 0;
+    }
     deinit(&f);
 }
 
@@ -783,7 +778,7 @@ static void what_nobody_wants_after_a_restart_goes(void **state)
     (void)state;
     init(&f, 5);
     begin(&f);
-    assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
+    receive_pieces(&f, 3);
     restart(&f);
     pass_time(&f, VXC_SNAPSHOT_IDLE_MS - 1);
     assert_int_equal(access(f.incoming, F_OK), 0);
@@ -804,10 +799,10 @@ static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
     for (int i = 0; i < 3; i++) {
         pass_time(&f, VXC_PEER_IMAGE_SILENCE_MS / 2);
     }
+    assert_int_equal(f.reads, streams ? VXC_PEER_IMAGE_INFLIGHT : 3);
     f.receiving = false;
     (void)go_on(&f, 1000);
     check_ready(&f);
-    assert_int_equal(f.reads, (f.size + VXC_PEER_IMAGE_READ_SIZE - 1) / VXC_PEER_IMAGE_READ_SIZE);
     deinit(&f);
 }
 
@@ -864,7 +859,7 @@ static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
     (void)state;
     init(&f, 6);
     begin(&f);
-    assert_int_equal(go_on(&f, 5), VXC_FETCH_FETCHING);
+    receive_pieces(&f, 4);
     vxc_fetch_free(f.fetch);
     create(&f);
     vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
@@ -875,7 +870,7 @@ static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
     begin(&f);
     (void)go_on(&f, 1000);
     check_ready(&f);
-    assert_true(f.reads < f.size / VXC_PEER_IMAGE_READ_SIZE);
+    assert_true(f.first_offset > 2 * VXC_MIB);
     deinit(&f);
 }
 
@@ -887,10 +882,8 @@ int main(void)
         cmocka_unit_test(a_site_member_is_awaited_only_while_it_makes_progress),
         cmocka_unit_test(a_refusal_in_the_site_keeps_an_interrupted_transfer),
         cmocka_unit_test(an_image_comes_in_pieces_a_few_at_a_time),
-        cmocka_unit_test(it_is_unpacked_while_it_arrives),
+        cmocka_unit_test(the_state_is_the_only_large_file),
         cmocka_unit_test(a_slow_disk_throttles_the_transfer_and_is_no_timeout),
-        cmocka_unit_test(the_received_file_is_truncated_before_it_is_closed),
-        cmocka_unit_test(verification_counts_as_activity_for_a_limited_time),
         cmocka_unit_test(what_cannot_be_unpacked_is_not_fetched_to_its_end),
         cmocka_unit_test(a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause),
         cmocka_unit_test(a_damaged_piece_is_refused_and_comes_again),
@@ -902,12 +895,15 @@ int main(void)
         cmocka_unit_test(an_image_of_another_cluster_or_too_old_is_refused_by_its_header),
         cmocka_unit_test(announcements_to_the_engine_are_not_taken),
         cmocka_unit_test(it_can_end_at_any_time),
-        cmocka_unit_test(canceling_does_not_wait_for_the_verification),
-        cmocka_unit_test(a_restart_in_the_middle_goes_on_where_it_was),
+        cmocka_unit_test(a_verification_that_hangs_is_no_activity_and_can_be_canceled),
+        cmocka_unit_test(a_restart_continues_with_what_the_peer_must_still_have),
         cmocka_unit_test(another_image_than_before_the_restart_begins_anew),
-        cmocka_unit_test(what_a_power_failure_has_spoilt_comes_again),
+        cmocka_unit_test(a_power_failure_that_loses_anything_starts_the_transfer_again),
         cmocka_unit_test(what_nobody_wants_after_a_restart_goes),
     };
+    int failures = pthread_atfork(NULL, NULL, hang_in_child);
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    failures += cmocka_run_group_tests_name("released peer", tests, NULL, NULL);
+    streams = true;
+    return failures + cmocka_run_group_tests_name("streaming peer", tests, NULL, NULL);
 }

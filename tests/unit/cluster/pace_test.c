@@ -14,15 +14,28 @@
 #include <unistd.h>
 
 __typeof__(nanosleep) __wrap_nanosleep;
+__typeof__(clock_gettime) __wrap_clock_gettime;
 uint64_t __wrap_vxc_stall_faults(void);
 
-enum { BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000, PLENTY = 1000000 };
+enum {
+    BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000,
+    FULL = VXC_PACE_FULL_WORK_PER_S * VXC_PACE_LOOK_MS / 1000,
+    PLENTY = 1000000,
+    STEP_NS = 10 * 1000 * 1000, /* of CPU time between two pauses */
+};
 
 static int sleeps;
 static struct vxc_pace pace;
 static struct vxc_store_stats store;
 static struct vxc_pace_load load;
-static uint64_t now_ms, log_bytes, faults;
+static uint64_t now_ms, log_bytes, faults, cpu_ns, slept_ns;
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
+{
+    (void)clock;
+    *time = (struct timespec){(time_t)(cpu_ns / 1000000000), (long)(cpu_ns % 1000000000)};
+    return 0;
+}
 
 uint64_t __wrap_vxc_stall_faults(void)
 {
@@ -34,6 +47,7 @@ int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
     (void)left;
     assert_int_equal(duration->tv_sec, 0);
     sleeps++;
+    slept_ns += (uint64_t)duration->tv_nsec;
     return 0;
 }
 
@@ -46,6 +60,8 @@ static bool pauses_after(uint64_t work, uint64_t disk_free)
         vxc_pace_look(&pace, now_ms, load, &store, log_bytes, disk_free);
     }
     sleeps = 0;
+    slept_ns = 0;
+    cpu_ns += STEP_NS;
     vxc_pace_pause(&pace);
     return sleeps > 0;
 }
@@ -67,6 +83,45 @@ static void it_pauses_only_while_the_node_is_busy(void **state)
     assert_true(pauses_after(BUSY, PLENTY));
     vxc_pace_end(&pace);
     assert_false(pauses_after(BUSY, PLENTY));
+}
+
+static void the_pauses_are_proportional_to_the_load(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    for (uint64_t work = BUSY; work < 4ull * FULL; work *= 2) {
+        assert_true(pauses_after(work, PLENTY));
+        assert_int_equal(slept_ns, (uint64_t)STEP_NS * VXC_PACE_PAUSE_TIMES *
+                                       (work < FULL ? work : FULL) / FULL);
+    }
+}
+
+static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
+{
+    static const struct {
+        uint64_t growth;
+        struct vxc_pace_cost cost; /* pinned, spilled, remaining, headroom, reserve */
+        enum vxc_pace_verdict verdict;
+    } cases[] = {
+        {1000, {1000, 0, 500, PLENTY, 40}, VXC_PACE_WAIT},
+        {1001, {1001, 0, 500, PLENTY, 40}, VXC_PACE_SPILL},
+        {1001, {1001, 0, 500, UINT64_MAX, 0}, VXC_PACE_SPILL},
+        {1001, {1000, 0, 1000, 2000, 40}, VXC_PACE_SPILL},
+        {1001, {1000, 0, 1001, 2000, 40}, VXC_PACE_WAIT},
+        {1001, {1500, 1500, 9, 1000, 40}, VXC_PACE_WAIT},
+        {1001, {1500, 1503, 9, 1000, 40}, VXC_PACE_ABORT},
+        {0, {10, 0, 500, 0, 40}, VXC_PACE_WAIT},
+        {0, {11, 0, 500, 0, 40}, VXC_PACE_ABORT},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin(PLENTY);
+        vxc_pace_end(&pace); /* an urgent snapshot is judged too */
+        store.file_bytes += cases[i].growth;
+        (void)pauses_after(BUSY, PLENTY);
+        assert_int_equal(vxc_pace_judge_reader(&pace, &cases[i].cost), cases[i].verdict);
+    }
 }
 
 static void growth_of_the_state_file_hurries_only_the_writing(void **state)
@@ -152,6 +207,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
+        cmocka_unit_test(the_pauses_are_proportional_to_the_load),
+        cmocka_unit_test(a_slow_reader_is_awaited_spilled_or_aborted),
         cmocka_unit_test(it_leaves_most_reads_to_requests_that_wait_for_the_disk),
         cmocka_unit_test(growth_of_the_state_file_hurries_only_the_writing),
         cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),

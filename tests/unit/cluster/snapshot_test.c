@@ -4,8 +4,11 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/limits.h"
+#include "cluster/pace.h"
+#include "lib/environment.h"
 #include "node/node_internal.h"
 
 struct fixture {
@@ -37,9 +40,10 @@ static void init(struct fixture *f)
     start(&f->place);
     f->clock = (struct vxc_clock){.data = f, .monotonic_ns = monotonic_ns, .wall_us = wall_us};
     (void)snprintf(path, sizeof path, "%s/images", f->place.root);
-    options.store = f->place.node->store;
     options.logger = &f->place.node->logger;
     assert_int_equal(vxc_snapshots_create(&options, &f->snapshots, &f->err), 0);
+    vxc_snapshots_attach(f->snapshots, f->place.node->replica, f->place.node->fsm,
+                         f->place.node->store);
 }
 
 static void deinit(struct fixture *f)
@@ -48,27 +52,61 @@ static void deinit(struct fixture *f)
     remove_place(&f->place);
 }
 
-/* Returns the result of the begin; after a success the snapshot is ready. */
+static int begin(struct fixture *f, size_t reader, bool is_streamed)
+{
+    const struct vxc_snapshot_request request = {
+        .owner = &f->ids[reader], .compression = VXC_IMAGE_PLAIN, .is_streamed = is_streamed};
+
+    vxc_loop_wake(f->place.node->loop);
+    return vxc_snapshots_begin(f->snapshots, &request, &f->ids[reader], &f->err);
+}
+
+static struct vxc_snapshot_view turn(struct fixture *f, size_t reader)
+{
+    struct vxc_snapshot_view view;
+
+    (void)poll(NULL, 0, 1);
+    assert_true(vxc_node_dispatch(f->place.node));
+    (void)vxc_snapshots_turn(f->snapshots, 0);
+    assert_int_equal(
+        vxc_snapshots_look(f->snapshots, &f->ids[reader], f->ids[reader], &view, &f->err), 0);
+    return view;
+}
+
+/* Returns the result of the begin; after a success the snapshot is staged and ready. */
 static int make(struct fixture *f, size_t reader)
 {
-    struct vxc_node *n = f->place.node;
-    struct vxc_snapshot_view view = {0};
-    uint64_t *id = &f->ids[reader];
-    const int rv = vxc_snapshots_begin(f->snapshots, id, VXC_IMAGE_LZ4, vxc_fsm_cluster_id(n->fsm),
-                                       id, &f->err);
+    const int rv = begin(f, reader, false);
 
-    if (rv != 0) {
-        return rv;
+    for (const time_t start_s = test_now_s(); rv == 0 && !turn(f, reader).is_ready;) {
+        test_check_hang(start_s);
     }
-    vxc_snapshots_await(f->snapshots, vxc_replica_ask_commit(n->replica));
-    vxc_loop_wake(n->loop);
-    while (view.image == NULL) {
-        (void)poll(NULL, 0, 1);
-        assert_true(vxc_node_dispatch(n));
-        (void)vxc_snapshots_turn(f->snapshots, n->replica);
-        assert_int_equal(vxc_snapshots_look(f->snapshots, id, *id, &view, &f->err), 0);
+    return rv;
+}
+
+static void await_full_buffer(struct fixture *f, size_t reader)
+{
+    for (const time_t start_s = test_now_s();
+         turn(f, reader).file_bytes < VXC_SNAPSHOT_BUFFER_BYTES;) {
+        test_check_hang(start_s);
     }
-    return 0;
+}
+
+/* Three times the buffer. */
+static void fill(struct fixture *f)
+{
+    static char value[256 * 1024];
+    struct end end;
+
+    memset(value, 'v', sizeof value - 1);
+    dial(&end, f->place.node, true);
+    for (size_t i = 0; i < 3 * VXC_SNAPSHOT_BUFFER_BYTES / sizeof value; i++) {
+        char key[20];
+
+        (void)snprintf(key, sizeof key, "%zu", i);
+        put(&end, key, value);
+    }
+    hang_up(&end);
 }
 
 static int read_start(struct fixture *f, size_t reader)
@@ -129,10 +167,81 @@ static void only_a_stalled_reader_loses_its_slot(void **state)
     deinit(&f);
 }
 
+static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
+{
+    struct vxc_buffer out = {0};
+    struct vxc_snapshot_view view = {0};
+    struct fixture f;
+    char path[230];
+    uint64_t at = 0;
+
+    (void)state;
+    init(&f);
+    fill(&f);
+    assert_int_equal(begin(&f, 0, true), 0);
+    await_full_buffer(&f, 0);
+    for (const time_t start_s = test_now_s(); !view.is_ready || at < view.file_bytes;
+         test_check_hang(start_s)) {
+        view = turn(&f, 0);
+        assert_true(view.file_bytes <= at + VXC_SNAPSHOT_BUFFER_BYTES);
+        if (vxc_snapshots_read(f.snapshots, &f.ids[0], f.ids[0], at, VXC_MIB, &out, &f.err) == 0) {
+            at += out.size;
+            vxc_snapshots_release(f.snapshots, &f.ids[0], at);
+        }
+    }
+    assert_int_equal(at, view.image->file_bytes);
+    assert_true(at > 3 * VXC_SNAPSHOT_BUFFER_BYTES);
+    assert_int_equal(read_start(&f, 0), VXC_EINVAL);
+    (void)snprintf(path, sizeof path, "%s/images", f.place.root);
+    assert_int_not_equal(access(path, F_OK), 0);
+    vxc_buffer_free(&out);
+    deinit(&f);
+}
+
+static void a_staged_snapshot_needs_no_reader_and_discards_nothing(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f);
+    fill(&f);
+    assert_int_equal(make(&f, 0), 0);
+    vxc_snapshots_release(f.snapshots, &f.ids[0], VXC_MIB);
+    assert_int_equal(read_start(&f, 0), 0);
+    deinit(&f);
+}
+
+static void streams_wait_in_order_but_not_for_a_stalled_reader(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f);
+    fill(&f);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(begin(&f, i, true), 0);
+    }
+    assert_int_equal(begin(&f, 3, false), VXC_EBUSY);
+    await_full_buffer(&f, 0);
+    for (uint64_t ms = 0; ms < VXC_SNAPSHOT_EXCLUSIVE_MS; ms += VXC_PACE_LOOK_MS) {
+        assert_int_equal(turn(&f, 1).file_bytes, 0);
+        f.now_ms += VXC_PACE_LOOK_MS;
+    }
+    await_full_buffer(&f, 1);
+    assert_int_equal(turn(&f, 2).file_bytes, 0);
+    vxc_snapshots_forget(f.snapshots, &f.ids[1]);
+    await_full_buffer(&f, 2);
+    assert_int_equal(read_start(&f, 0), 0);
+    deinit(&f); /* with writers that wait */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_reader_delays_the_next_snapshot_and_keeps_its_own),
+        cmocka_unit_test(a_stream_stays_within_its_buffer_and_uses_no_file),
+        cmocka_unit_test(a_staged_snapshot_needs_no_reader_and_discards_nothing),
+        cmocka_unit_test(streams_wait_in_order_but_not_for_a_stalled_reader),
         cmocka_unit_test(only_a_stalled_reader_loses_its_slot),
     };
 

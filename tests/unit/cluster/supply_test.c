@@ -36,8 +36,9 @@ struct world {
     int question_count[PEERS];
     struct parcel parcels[PEERS][QUEUE_MAX];
     int parcel_count[PEERS];
-    bool full;   /* the connection takes no pieces */
-    bool remote; /* the peers are standbys in another site */
+    bool are_released; /* the peers cannot stream */
+    bool full;         /* the connection takes no pieces */
+    bool remote;       /* the peers are standbys in another site */
     bool low_on_space;
     bool is_redundant;    /* the cluster can do without the peers */
     uint64_t match_index; /* of the first peer; 0 = it is not a member */
@@ -66,6 +67,15 @@ static void draw(void *data, void *out, uint64_t size)
     memset(out, 7, size);
 }
 
+static int written_count; /* of snapshots */
+
+static void count_written(void *data, enum vxc_log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    written_count += strstr(line, "snapshot_ready") != NULL;
+}
+
 static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
 {
     struct world *w = data;
@@ -81,7 +91,10 @@ static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
         w->pieces++;
         w->sent_bytes += message->peer_image_bytes.bytes.size;
     }
-    w->named += message->kind == VXC_KIND_PEER_IMAGE;
+    if (message->kind == VXC_KIND_PEER_IMAGE) {
+        assert_int_equal(message->peer_image.file_bytes != 0, w->are_released);
+        w->named++;
+    }
     p = &w->parcels[i][w->parcel_count[i]++];
     *p = (struct parcel){.message = *message};
     if (message->kind == VXC_KIND_PEER_IMAGE_BYTES) {
@@ -102,7 +115,12 @@ static bool is_full(void *data, uint64_t peer)
 static int to_supply(struct world *w, size_t i, const struct vxc_message *message)
 {
     assert_true(w->question_count[i] < QUEUE_MAX);
-    w->questions[i][w->question_count[i]++] = *message;
+    w->questions[i][w->question_count[i]] = *message;
+    if (w->are_released && message->kind == VXC_KIND_PEER_IMAGE_WANT) {
+        w->questions[i][w->question_count[i]].peer_image_want =
+            (struct vxc_msg_peer_image_want){.index = message->peer_image_want.index};
+    }
+    w->question_count[i]++;
     return 0;
 }
 
@@ -158,8 +176,10 @@ static void make_world(struct world *w)
 {
     static int (*const senders[PEERS])(void *, uint64_t,
                                        const struct vxc_message *) = {from_first, from_second};
+    static struct vxc_logger logger = {.sink = count_written, .level = VXC_LOG_INFO};
     char path[230];
     struct vxc_supply_options supply = {.folder = path,
+                                        .logger = &logger,
                                         .node_id = 1,
                                         .data = w,
                                         .send = to_peer,
@@ -267,31 +287,79 @@ static void check_state(struct world *w, size_t i, uint64_t index)
     assert_int_equal(vxc_fetch_info(w->fetch[i])->node_id, 1);
 }
 
-static void two_peers_fetch_one_image_while_the_node_serves(void **state)
+static void put_random(struct world *w, int count)
 {
-    struct world w;
-    uint64_t index;
+    char value[8192] = {0};
+    char name[20];
+    uint64_t random = 1;
 
+    for (int i = 0; i < count; i++) {
+        for (size_t k = 0; k < sizeof value - 1; k++) {
+            random = random * 6364136223846793005u + 1;
+            value[k] = (char)('0' + (random >> 58));
+        }
+        (void)snprintf(name, sizeof name, "key-%d", i);
+        put(&w->end, name, value);
+    }
+}
+
+static void two_peers_fetch_while_the_node_serves_and_only_released_ones_need_a_file(void **state)
+{
     (void)state;
-    make_world(&w);
-    attach(&w);
-    test_clock_pause(); /* a retry would name the image again */
-    put_much(&w, 600);  /* some 5 MB */
-    index = applied(&w);
-    fetch(&w, 0, index);
-    fetch(&w, 1, 1);
-    turn_until(&w, 0, VXC_FETCH_FETCHING);
-    assert_true(vxc_supply_index(w.supply) >= index);
-    index = vxc_supply_index(w.supply);
-    put_much(&w, 50);
-    turn_until(&w, 0, VXC_FETCH_READY);
-    turn_until(&w, 1, VXC_FETCH_READY);
-    check_state(&w, 0, index);
-    check_state(&w, 1, index);
-    assert_int_equal(vxc_fetch_info(w.fetch[0])->applied_index,
-                     vxc_fetch_info(w.fetch[1])->applied_index);
-    assert_int_equal(w.named, 2);
-    unmake_world(&w);
+    for (int are_released = 0; are_released < 2; are_released++) {
+        struct world w;
+        char path[230];
+        uint64_t index;
+
+        make_world(&w);
+        attach(&w);
+        w.are_released = are_released;
+        put_random(&w, 2500); /* more than twice the buffer */
+        index = applied(&w);
+        fetch(&w, 0, index);
+        fetch(&w, 1, 1);
+        turn_until(&w, 0, VXC_FETCH_FETCHING);
+        put_much(&w, 50);
+        turn_until(&w, 0, VXC_FETCH_READY);
+        w.ahead_ms += VXC_SNAPSHOT_EXCLUSIVE_MS;
+        turn_until(&w, 1, VXC_FETCH_READY);
+        check_state(&w, 0, index);
+        check_state(&w, 1, index);
+        (void)snprintf(path, sizeof path, "%s/outgoing", w.place.data);
+        assert_int_equal(access(path, F_OK) == 0, are_released);
+        unmake_world(&w);
+    }
+}
+
+static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void **state)
+{
+    (void)state;
+    for (int keeps_files = 0; keeps_files < 2; keeps_files++) {
+        struct world w;
+        const struct vxc_fetch_options options = {
+            .folder = w.incoming[0], .clock = &w.clock, .data = &w, .send = from_first};
+        uint64_t index;
+
+        make_world(&w);
+        attach(&w);
+        put_random(&w, 3500);
+        fetch(&w, 0, 1);
+        for (const time_t start_s = test_now_s(); w.sent_bytes <= VXC_SNAPSHOT_BUFFER_BYTES;
+             test_check_hang(start_s)) {
+            turn(&w);
+        }
+        index = vxc_supply_index(w.supply);
+        put_much(&w, 1);
+        if (!keeps_files) {
+            vxc_fetch_end(w.fetch[0]);
+        }
+        vxc_fetch_free(w.fetch[0]);
+        assert_int_equal(vxc_fetch_create(&options, &w.fetch[0], &w.err), 0);
+        fetch(&w, 0, 1);
+        turn_until(&w, 0, VXC_FETCH_READY);
+        assert_int_equal(vxc_fetch_info(w.fetch[0])->applied_index == index, keeps_files);
+        unmake_world(&w);
+    }
 }
 
 static void the_log_is_held_behind_an_image_until_nobody_asks_any_more(void **state)
@@ -434,8 +502,7 @@ static void what_this_node_cannot_have_is_refused(void **state)
     unmake_world(&w);
 }
 
-/* An image that is there is given to whoever comes later, unless it ends too early for it. */
-static void an_image_is_shared_as_long_as_it_is_new_enough(void **state)
+static void a_staged_snapshot_is_reused_as_long_as_it_is_new_enough(void **state)
 {
     struct world w;
     uint64_t first;
@@ -443,17 +510,18 @@ static void an_image_is_shared_as_long_as_it_is_new_enough(void **state)
     (void)state;
     make_world(&w);
     attach(&w);
+    w.are_released = true;
     put_much(&w, 20);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_READY);
     first = vxc_fetch_info(w.fetch[0])->applied_index;
     put_much(&w, 20);
-    fetch(&w, 1, first);
-    turn_until(&w, 1, VXC_FETCH_READY);
-    assert_int_equal(vxc_fetch_info(w.fetch[1])->applied_index, first);
-    fetch(&w, 1, applied(&w));
-    turn_until(&w, 1, VXC_FETCH_READY);
-    assert_true(vxc_fetch_info(w.fetch[1])->applied_index > first);
+    fetch(&w, 0, first);
+    turn_until(&w, 0, VXC_FETCH_READY);
+    assert_int_equal(vxc_fetch_info(w.fetch[0])->applied_index, first);
+    fetch(&w, 0, applied(&w));
+    turn_until(&w, 0, VXC_FETCH_READY);
+    assert_true(vxc_fetch_info(w.fetch[0])->applied_index > first);
     unmake_world(&w);
 }
 
@@ -568,6 +636,7 @@ static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **s
 
 __typeof__(vxc_replica_members) __real_vxc_replica_members, __wrap_vxc_replica_members;
 __typeof__(vxc_replica_can_do_without) __wrap_vxc_replica_can_do_without;
+__typeof__(vxc_replica_offer_image) __wrap_vxc_replica_offer_image;
 __typeof__(vxc_fsm_work) __real_vxc_fsm_work, __wrap_vxc_fsm_work;
 
 uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
@@ -580,6 +649,16 @@ uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
             (struct vxc_replica_member){.id = FIRST_PEER, .match_index = remote_world->match_index};
     }
     return count;
+}
+
+static uint64_t offered_index;
+
+void __wrap_vxc_replica_offer_image(struct vxc_replica *replica, uint64_t peer,
+                                    const struct vxc_log_base *image)
+{
+    assert_int_equal(peer, FIRST_PEER);
+    assert_true(image->index >= vxc_replica_base_index(replica));
+    offered_index = image->index;
 }
 
 bool __wrap_vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
@@ -603,7 +682,9 @@ static uint64_t install_behind(struct world *w)
     remote_world = w;
     put_much(w, 20);
     vxc_supply_on_wanted(w->supply, FIRST_PEER);
-    fetch(w, 0, 1);
+    turn(w);
+    assert_int_equal(vxc_supply_index(w->supply), 0); /* an offer makes no snapshot */
+    fetch(w, 0, offered_index);
     turn_until(w, 0, VXC_FETCH_READY);
     put_much(w, 20);
     vxc_replica_settle(w->place.node->replica);
@@ -655,10 +736,11 @@ static void a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up(void *
 
     (void)state;
     vxc_supply_on_wanted(w.supply, FIRST_PEER);
-    for (const time_t start_s = test_now_s(); vxc_supply_index(w.supply) <= index;
-         test_check_hang(start_s)) {
-        turn(&w);
-    }
+    w.ahead_ms += VXC_PEER_IMAGE_RETRY_MS;
+    turn(&w);
+    assert_true(offered_index > index);
+    fetch(&w, 0, offered_index);
+    turn_until(&w, 0, VXC_FETCH_READY);
     w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
     turn(&w);
     assert_int_equal(vxc_supply_index(w.supply), 0);
@@ -677,34 +759,28 @@ static uint64_t received_after(struct world *w, uint64_t ms)
     return w->sent_bytes - before;
 }
 
-/* The transfer has begun, and its first piece is sent. */
+/* The snapshot is written, and its first piece is sent. */
 static void begin_under_load(struct world *w)
 {
+    const int before = written_count;
+
     w->full = true;
     fetch(w, 0, 1);
     turn_until(w, 0, VXC_FETCH_FETCHING);
+    for (const time_t start_s = test_now_s(); written_count == before; test_check_hang(start_s)) {
+        turn(w);
+    }
     w->full = false;
     assert_int_equal(received_after(w, VXC_PACE_LOOK_MS), VXC_PEER_IMAGE_READ_SIZE);
 }
 
 static void make_busy_world(struct world *w)
 {
-    char value[8192] = {0};
-    char name[20];
-    uint64_t random = 1;
-
     make_world(w);
     attach(w);
     remote_world = w;
     w->is_redundant = w->has_clients = true;
-    for (int i = 0; i < 600; i++) { /* 5 MB that do not compress */
-        for (size_t k = 0; k < sizeof value - 1; k++) {
-            random = random * 6364136223846793005u + 1;
-            value[k] = (char)('0' + (random >> 58));
-        }
-        (void)snprintf(name, sizeof name, "key-%d", i);
-        put(&w->end, name, value);
-    }
+    put_random(w, 600); /* 5 MB */
     test_clock_pause();
     begin_under_load(w);
     assert_int_equal(received_after(w, VXC_PACE_SEND_MS - 1), 0);
@@ -725,7 +801,7 @@ static void a_transfer_is_paced_while_clients_are_active(void **state)
     (void)received_after(&w, VXC_PACE_LOOK_MS);
     assert_int_equal(received_after(&w, 0), 0);
     while (vxc_fetch_state(w.fetch[0]) == VXC_FETCH_FETCHING) {
-        assert_in_range(received_after(&w, 3), 1, 3 * VXC_PACE_SEND_BYTES_PER_MS);
+        assert_in_range(received_after(&w, 3), 0, 3 * VXC_PACE_SEND_BYTES_PER_MS);
     }
     turn_until(&w, 0, VXC_FETCH_READY);
     check_state(&w, 0, 1);
@@ -762,13 +838,14 @@ static void an_urgent_transfer_is_not_paced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_peers_fetch_one_image_while_the_node_serves),
+        cmocka_unit_test(two_peers_fetch_while_the_node_serves_and_only_released_ones_need_a_file),
+        cmocka_unit_test(a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot),
         cmocka_unit_test(the_log_is_held_behind_an_image_until_nobody_asks_any_more),
         cmocka_unit_test(the_log_held_behind_an_image_is_bounded),
         cmocka_unit_test(a_full_connection_is_tried_again_and_nothing_is_lost),
         cmocka_unit_test(an_image_that_is_gone_is_told_and_another_one_made),
         cmocka_unit_test(what_this_node_cannot_have_is_refused),
-        cmocka_unit_test(an_image_is_shared_as_long_as_it_is_new_enough),
+        cmocka_unit_test(a_staged_snapshot_is_reused_as_long_as_it_is_new_enough),
         cmocka_unit_test(senseless_questions_are_harmless),
         cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
         cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),

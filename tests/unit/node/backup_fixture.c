@@ -15,8 +15,7 @@ void init(struct fixture *f)
     *f = (struct fixture){.history = {.cluster_id = {0xab, 1, 2, 3, 4}},
                           .writer = {.compression = VXC_IMAGE_LZ4,
                                      .node_id = NODE_ID,
-                                     .origin = vxc_image_origin(INCARNATION),
-                                     .passing = true}};
+                                     .origin = vxc_image_origin(INCARNATION)}};
     test_directory(f->path, sizeof f->path, "backup");
     (void)snprintf(state, sizeof state, "%s/state", f->path);
     assert_int_equal(vxc_store_open(state, &options, &f->store, &f->err), 0);

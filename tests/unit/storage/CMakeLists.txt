@@ -1,7 +1,7 @@
 vxc_test(storage beginning LINK vxc_log)
 vxc_test(storage compact COST 25 LINK vxc_state)
 vxc_test(storage image SOAK LINK vxc_image)
-vxc_test(storage image_arrival LINK vxc_image)
+vxc_test(storage spool LINK vxc_image)
 vxc_test(storage install LINK vxc_image)
 vxc_test(storage log SOAK LINK vxc_log)
 vxc_test(storage log_growth LINK vxc_log -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=vxc_disk_allocate)

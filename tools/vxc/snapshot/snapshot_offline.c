@@ -287,17 +287,22 @@ static int read_directory(struct work *w)
 
 /* An image has its counts at its end, and is read back before that counts: so it is made whole
  * first, beside the copy of the state. */
+static bool is_wanted(void *data)
+{
+    return !vxc_progress_is_canceled(&((struct work *)data)->bar);
+}
+
+static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
+{
+    return vxc_snapshot_pipe_write(&((struct work *)data)->pipe, bytes, size, is_wanted, data, err);
+}
+
 static int write_to_output(struct work *w, const struct vxc_image_write_options *options)
 {
-    struct vxc_aside file;
-    int rv = vxc_aside_open_temporary(&file, &w->err);
+    const int rv = vxc_image_stream(w->store, (struct vxc_image_sink){w, put}, options,
+                                    &w->bar.hooks, &w->info, &w->err);
 
-    if (rv == 0) {
-        rv = vxc_image_write_aside(w->store, &file, options, &w->bar.hooks, &w->info, &w->err);
-    }
-    rv = rv != 0 ? rv : vxc_snapshot_pipe_copy(&w->pipe, file.fd, &w->info, &w->bar.hooks, &w->err);
-    vxc_aside_close(&file);
-    return rv;
+    return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, w->info.sha256, &w->bar.hooks, &w->err);
 }
 
 static int write_image(struct work *w, enum vxc_image_compression compression)

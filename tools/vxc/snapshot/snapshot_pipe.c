@@ -1,9 +1,7 @@
 #include "tools/vxc/snapshot/snapshot_pipe.h"
 
 #include "base/error.h"
-#include "base/memory.h"
 
-#include "storage/disk/disk.h"
 #include "storage/image/destination.h"
 
 #include <errno.h>
@@ -18,9 +16,8 @@
 #include <unistd.h>
 
 enum {
-    SIGNAL_MS = 50,          /* between looks for a signal, while a reader takes nothing */
-    DRAIN_MS = 5,            /* between checks whether a pipe is empty */
-    COPY_SIZE = 1024 * 1024, /* bytes at a time */
+    SIGNAL_MS = 50, /* between looks for a signal, while a reader takes nothing */
+    DRAIN_MS = 5,   /* between checks whether a pipe is empty */
 };
 
 static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *p)
@@ -83,7 +80,6 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
 
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
 {
-    vxc_buffer_free(&p->waiting);
     EVP_MD_CTX_free(p->sha);
     p->sha = NULL;
     if (p->owns_fd) {
@@ -111,24 +107,6 @@ static int hash(struct vxc_snapshot_pipe *p, const uint8_t *bytes, size_t size)
     return 0;
 }
 
-int vxc_snapshot_pipe_put(struct vxc_snapshot_pipe *p, const void *bytes, size_t size,
-                          struct vxc_error *err)
-{
-    if (p->taken == p->waiting.size) {
-        vxc_buffer_clear(&p->waiting);
-        p->taken = 0;
-    }
-    if (vxc_buffer_append(&p->waiting, bytes, size) != 0 || hash(p, bytes, size) != 0) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    return 0;
-}
-
-size_t vxc_snapshot_pipe_left(const struct vxc_snapshot_pipe *p)
-{
-    return p->waiting.size - p->taken;
-}
-
 static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     if (errno == EPIPE || errno == ECONNRESET) {
@@ -142,55 +120,30 @@ static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
                          strerror(errno), p->written);
 }
 
-static int write_some(struct vxc_snapshot_pipe *p, struct vxc_error *err)
+int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size_t size,
+                            bool (*on_wait)(void *data), void *data, struct vxc_error *err)
 {
-    const size_t left = vxc_snapshot_pipe_left(p);
-    const ssize_t size = write(p->fd, p->waiting.data + p->taken, left < p->step ? left : p->step);
+    const uint64_t end = p->written + size;
+    struct pollfd fd = {.fd = p->fd, .events = POLLOUT};
 
-    if (size < 0) {
-        return errno == EINTR || errno == EAGAIN ? 0 : failed(p, err);
+    if (hash(p, bytes, size) != 0) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    p->taken += (size_t)size;
-    p->written += (uint64_t)size;
-    return 0;
-}
+    while (p->written < end) {
+        const size_t left = (size_t)(end - p->written);
+        ssize_t count = 0;
 
-/* What the client waits for, and for how long. */
-static int prepare(struct vxc_client *client, struct pollfd *fd, int timeout_ms)
-{
-    const bool is_news = vxc_client_dispatch(client) > 0; /* also sends what was submitted */
-    const int64_t own_ms = vxc_client_timeout_ms(client);
-
-    *fd = (struct pollfd){.fd = vxc_client_fd(client), .events = vxc_client_poll_events(client)};
-    return is_news ? 0 : own_ms >= 0 && own_ms < timeout_ms ? (int)own_ms : timeout_ms;
-}
-
-int vxc_snapshot_pipe_wait(struct vxc_snapshot_pipe *p, struct vxc_client *client, int timeout_ms,
-                           struct vxc_error *err)
-{
-    struct pollfd fds[2] = {{.fd = p->fd, .events = POLLOUT}, {.fd = -1}};
-
-    if (vxc_snapshot_pipe_left(p) == 0) {
-        fds[0].events = 0; /* that its reader has ended is told even so */
-    }
-    if (client != NULL) {
-        timeout_ms = prepare(client, &fds[1], timeout_ms);
-    }
-    if (poll(fds, 2, timeout_ms) > 0 && fds[0].revents != 0) {
-        if (vxc_snapshot_pipe_left(p) == 0) {
-            errno = EPIPE;
+        if (poll(&fd, 1, 0) <= 0 && !on_wait(data)) {
+            return vxc_error_set(err, VXC_ECANCELED, "interrupted");
+        }
+        if (fd.revents != 0 || poll(&fd, 1, SIGNAL_MS) > 0) {
+            count =
+                write(p->fd, (const uint8_t *)bytes + size - left, left < p->step ? left : p->step);
+        }
+        if (count < 0 && errno != EINTR && errno != EAGAIN) {
             return failed(p, err);
         }
-        while (vxc_snapshot_pipe_left(p) > 0 && poll(fds, 1, 0) > 0) {
-            int rv = write_some(p, err);
-
-            if (rv != 0) {
-                return rv;
-            }
-        }
-    }
-    if (client != NULL) {
-        (void)vxc_client_dispatch(client);
+        p->written += count > 0 ? (uint64_t)count : 0;
     }
     return 0;
 }
@@ -236,44 +189,4 @@ int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const uint8_t sha256[VXC_
                              "discard it and save again");
     }
     return drain(p, progress, err);
-}
-
-static int put_piece(struct vxc_snapshot_pipe *p, int fd, uint64_t at, size_t size,
-                     struct vxc_error *err)
-{
-    void *piece = vxc_malloc(size);
-    int rv;
-
-    if (piece == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    rv = vxc_disk_read(fd, at, piece, size);
-    rv = rv != 0 ? vxc_error_set(err, rv, "cannot read the temporary snapshot file: %s",
-                                 strerror(errno))
-                 : vxc_snapshot_pipe_put(p, piece, size, err);
-    vxc_free(piece);
-    return rv;
-}
-
-int vxc_snapshot_pipe_copy(struct vxc_snapshot_pipe *p, int fd, const struct vxc_image_info *info,
-                           const struct vxc_image_progress *progress, struct vxc_error *err)
-{
-    uint64_t at = 0;
-    int rv = 0;
-
-    while (rv == 0 && (at < info->file_bytes || vxc_snapshot_pipe_left(p) > 0)) {
-        const uint64_t left = info->file_bytes - at;
-        const size_t size = left < COPY_SIZE ? (size_t)left : COPY_SIZE;
-
-        if (vxc_snapshot_pipe_left(p) == 0) {
-            rv = put_piece(p, fd, at, size, err);
-            at += size;
-        }
-        rv = rv != 0 ? rv : vxc_snapshot_pipe_wait(p, NULL, SIGNAL_MS, err);
-        if (rv == 0 &&
-            !progress->on_progress(progress->data, VXC_IMAGE_FETCHING, at, info->file_bytes)) {
-            rv = vxc_error_set(err, VXC_ECANCELED, "interrupted");
-        }
-    }
-    return rv != 0 ? rv : vxc_snapshot_pipe_end(p, info->sha256, progress, err);
 }

@@ -1,10 +1,10 @@
-/* snapshot save: the node makes an image of its state and this run fetches it. Into a file: written
- * aside → flush → read back and compared with what the node says → rename (aside.h). To a
- * stream: as it comes, and whoever reads it has to look at the exit status (snapshot_pipe.h). */
+/* snapshot save: downloads a snapshot (node/data/download.h). A file is verified before it gets its
+ * name. A stream gets the bytes as they arrive, so its reader must check the exit status. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/thread.h"
 
+#include "node/data/download.h"
 #include "storage/image/aside.h"
 #include "storage/image/image.h"
 #include "tools/vxc/cli.h"
@@ -12,26 +12,12 @@
 #include "tools/vxc/snapshot/snapshot_pipe.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <signal.h>
 
 enum {
-    SIGNAL_MS = 50,          /* between looks for a signal, while nothing else happens */
-    LOOK_MS = 20,            /* between questions whether it is ready */
-    HOLD_MS = 10000,         /* and then, for a reader that takes nothing: the node forgets an image
-                                that nobody asks for */
-    READ_SIZE = 64 * 1024,   /* so that the node's turns stay short for others: it may answer all */
-    READS_UNDER_WAY_MAX = 8, /* in one */
-    /* One read at a time keeps up with the node while no more than this remains to be requested. */
-    BACKLOG_BYTES = 4 * 1024 * 1024,
-};
-
-struct save;
-
-/* One read under way. */
-struct piece {
-    struct save *save; /* NULL: free */
-    uint64_t offset;
-    uint32_t size;
+    SIGNAL_MS = 50,      /* between checks for a signal, while a response is awaited */
+    KEEP_ALIVE_MS = 500, /* between requests to the node, while the pipe is full */
 };
 
 struct save {
@@ -40,235 +26,147 @@ struct save {
     const char *path; /* NULL: to a stream */
     struct vxc_aside aside;
     struct vxc_snapshot_pipe pipe;
-    bool answered;                    /* the question about the image under way */
-    struct vxc_snapshot_record image; /* as the node said last; its sha256 is the next: */
-    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
-    struct piece pieces[READS_UNDER_WAY_MAX];
-    uint64_t asked;     /* bytes of the file asked for */
-    uint64_t taken;     /* and here */
-    uint64_t looked_ms; /* when the node was last asked how far it is */
+    struct vxc_download download;
+    struct vxc_buffer piece, record; /* the values of the last read, and of any other request */
+    struct vxc_buffer *awaited;      /* one of them, while a request is in flight */
+    uint64_t called_ms;              /* when the last request was sent */
+    struct vxc_error remote;         /* why it failed */
+    bool local;                      /* the destination has failed */
     int code;
-    bool local; /* it is our side that failed */
     struct vxc_error err;
 };
 
-/* ---- where it goes ---- */
-
-/* What our side says: 0, or a failure that has its text already. */
-static int settle(struct save *s, int rv)
-{
-    s->local = rv != 0;
-    return s->code = rv;
-}
-
-static int take(struct save *s, uint64_t at, struct vxc_bytes bytes)
-{
-    return settle(s, s->path == NULL
-                         ? vxc_snapshot_pipe_put(&s->pipe, bytes.data, bytes.size, &s->err)
-                         : vxc_aside_write(&s->aside, at, bytes.data, bytes.size, &s->err));
-}
-
-/* What came and is not on its way to the disk or to a reader. */
-static size_t left(const struct save *s)
-{
-    return s->path == NULL ? vxc_snapshot_pipe_left(&s->pipe) : 0;
-}
-
-/* All of it is on the disk, is whole, and is what the node has. */
-static int check_part(struct save *s)
-{
-    struct vxc_image_info info;
-    int rv = settle(s, vxc_aside_flush(&s->aside, &s->err));
-
-    if (rv != 0) {
-        return rv;
-    }
-    rv = vxc_image_inspect_aside(&s->aside, &s->bar.hooks, &info, &s->err);
-    if (rv == 0 && (info.file_bytes != s->image.file_bytes ||
-                    memcmp(info.sha256, s->sha256, sizeof info.sha256) != 0)) {
-        rv = vxc_error_set(&s->err, VXC_ECORRUPT,
-                           "%s: checksum mismatch: the file differs from the node's snapshot",
-                           s->path);
-    }
-    return s->code = rv;
-}
-
-static int finish(struct save *s)
-{
-    if (s->path == NULL) {
-        return settle(s, vxc_snapshot_pipe_end(&s->pipe, s->sha256, &s->bar.hooks, &s->err));
-    }
-    return check_part(s) != 0 ? s->code : settle(s, vxc_aside_publish(&s->aside, &s->err));
-}
-
 /* ---- the node ---- */
 
-static int show_progress(struct save *s, enum vxc_image_step step, uint64_t done, uint64_t total)
+static int show_progress(struct save *s, struct vxc_error *err)
 {
-    if (s->code == 0 && !s->bar.hooks.on_progress(s->bar.hooks.data, step, done, total)) {
-        s->code = vxc_error_set(&s->err, VXC_ECANCELED, "interrupted");
-    }
-    return s->code;
+    const struct vxc_snapshot_record *r = &s->download.snapshot;
+    const struct vxc_image_progress *bar = &s->bar.hooks;
+    const int step = r->step < VXC_IMAGE_CHECKING ? r->step : VXC_IMAGE_CHECKING;
+    const bool goes_on =
+        r->ready
+            ? bar->on_progress(bar->data, VXC_IMAGE_FETCHING, s->download.offset, r->file_bytes)
+            : bar->on_progress(bar->data, (enum vxc_image_step)step,
+                               r->done < r->total ? r->done : r->total, r->total);
+
+    return goes_on ? 0 : vxc_error_set(err, VXC_ECANCELED, "interrupted");
 }
 
-static void on_image(void *data, const struct vxc_reply *reply)
+static void on_reply(void *data, const struct vxc_reply *reply)
 {
     struct save *s = data;
-    struct vxc_snapshot_record *image = &s->image;
 
-    s->answered = true;
-    if (s->code != 0) {
-        return; /* the first failure counts */
-    }
     if (reply->code != 0) {
-        s->code = vxc_error_set(&s->err, reply->code, "%s", reply->message);
-    } else if (vxc_snapshot_record_read(reply->value, image) != 0 ||
-               (image->ready && image->sha256.size != sizeof s->sha256)) {
-        s->code = vxc_error_set(&s->err, VXC_EPROTO,
-                                "the node sent an invalid response to the snapshot request");
-    } else if (image->ready) {
-        memcpy(s->sha256, image->sha256.data, sizeof s->sha256);
+        (void)vxc_error_set(&s->remote, reply->code, "%s", reply->message);
+    } else if (s->awaited != NULL &&
+               vxc_buffer_append(s->awaited, reply->value.data, reply->value.size) != 0) {
+        (void)vxc_error_set(&s->remote, VXC_ENOMEM, "out of memory");
     }
+    s->awaited = NULL;
 }
 
-/* The steps of the node, as far as it said. */
-static int show_image(struct save *s)
+/* Unlike vxc_client_call(), this notices a signal. */
+static int call(void *data, const struct vxc_request *request, struct vxc_bytes *value,
+                struct vxc_error *err)
 {
-    const struct vxc_snapshot_record *image = &s->image;
-
-    return show_progress(
-        s, image->step < VXC_IMAGE_CHECKING ? (enum vxc_image_step)image->step : VXC_IMAGE_CHECKING,
-        image->done < image->total ? image->done : image->total, image->total);
-}
-
-static void ask_image(struct save *s, const struct vxc_request *request)
-{
-    int rv = vxc_client_submit(s->cli->client, request, s, on_image);
-
-    s->answered = rv != 0;
-    if (rv != 0) {
-        s->code = vxc_error_set(&s->err, rv, "%s", vxc_client_message(s->cli->client));
-    }
-}
-
-static void begin_image(struct save *s, enum vxc_image_compression compression)
-{
-    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_BEGIN);
-
-    request.what = (int)compression;
-    ask_image(s, &request);
-}
-
-/* Asks how far the node is, when the last question is answered and a while ago. */
-static void look_at_image(struct save *s)
-{
-    const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
-    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_GET);
-
-    if (s->answered && now_ms - s->looked_ms >= (s->image.ready ? HOLD_MS : LOOK_MS)) {
-        s->looked_ms = now_ms;
-        request.id = s->image.id;
-        ask_image(s, &request);
-    }
-}
-
-static void on_piece(void *data, const struct vxc_reply *reply)
-{
-    struct piece *piece = data;
-    struct save *s = piece->save;
-
-    piece->save = NULL;
-    if (s->code != 0) {
-        return; /* the first failure counts */
-    }
-    if (reply->code != 0) {
-        s->code = vxc_error_set(&s->err, reply->code, "%s", reply->message);
-    } else if (reply->value.size != piece->size) {
-        s->code = vxc_error_set(&s->err, VXC_EPROTO,
-                                "the node sent %zu bytes of the snapshot instead of %" PRIu32,
-                                reply->value.size, piece->size);
-    } else if (take(s, piece->offset, reply->value) == 0) {
-        s->taken += piece->size; /* one connection's answers come in the order of the questions */
-    }
-}
-
-static void ask_piece(struct save *s, struct piece *piece, uint32_t size)
-{
-    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_READ);
+    struct save *s = data;
+    struct vxc_buffer *buffer =
+        request->operation == VXC_CALL_SNAPSHOT_READ ? &s->piece : &s->record;
     int rv;
 
-    *piece = (struct piece){.save = s, .offset = s->asked, .size = size};
-    request.id = s->image.id;
-    request.number = (int64_t)piece->offset;
-    request.limit_bytes = piece->size;
-    rv = vxc_client_submit(s->cli->client, &request, piece, on_piece);
+    vxc_buffer_clear(buffer);
+    s->awaited = buffer;
+    s->remote.code = 0;
+    s->called_ms = vxc_clock_now_ms();
+    rv = vxc_client_submit(s->cli->client, request, s, on_reply);
     if (rv != 0) {
-        piece->save = NULL;
-        s->code = vxc_error_set(&s->err, rv, "%s", vxc_client_message(s->cli->client));
+        return vxc_error_set(err, rv, "%s", vxc_client_message(s->cli->client));
     }
-    s->asked += piece->size;
+    while (rv == 0 && s->awaited != NULL) {
+        (void)vxc_client_wait(s->cli->client, SIGNAL_MS);
+        rv = show_progress(s, err);
+    }
+    if (rv == 0 && s->remote.code != 0) {
+        *err = s->remote;
+        rv = err->code;
+    }
+    *value = (struct vxc_bytes){buffer->data, buffer->size};
+    return rv;
 }
 
-/* Asks for what the node has written and nobody asked for: whole pieces while it still writes, and
- * none while a reader has yet to take what came. A batch of reads delays the node's other clients,
- * so they are pipelined only when that shortens the save. */
-static void ask_pieces(struct save *s)
+static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 {
-    const bool keeps_up = !s->image.ready && s->image.file_bytes - s->asked <= BACKLOG_BYTES;
-
-    for (size_t i = 0; s->code == 0 && i < (keeps_up ? 1 : READS_UNDER_WAY_MAX); i++) {
-        const uint64_t more = s->image.file_bytes - s->asked;
-
-        if (more == 0 || (more < READ_SIZE && !s->image.ready) || left(s) > READ_SIZE) {
-            return;
-        }
-        if (s->pieces[i].save == NULL) {
-            ask_piece(s, &s->pieces[i], more < READ_SIZE ? (uint32_t)more : READ_SIZE);
-        }
+    if (ms != 0) {
+        (void)poll(NULL, 0, (int)ms); /* may be shorter */
     }
+    return show_progress(data, err);
 }
 
-static void wait_for_more(struct save *s)
+/* ---- the destination ---- */
+
+static bool on_full_pipe(void *data)
 {
-    const int timeout_ms = s->image.ready ? SIGNAL_MS : LOOK_MS;
+    struct save *s = data;
 
-    if (s->path != NULL) {
-        (void)vxc_client_wait(s->cli->client, timeout_ms);
-        return;
-    }
-    if (s->code == 0) {
-        int rv = vxc_snapshot_pipe_wait(&s->pipe, s->cli->client, timeout_ms, &s->err);
-
-        if (rv != 0) {
-            (void)settle(s, rv);
-        }
-    }
+    s->code = vxc_clock_now_ms() - s->called_ms < KEEP_ALIVE_MS
+                  ? show_progress(s, &s->err)
+                  : vxc_download_poll(&s->download, &s->err);
+    return s->code == 0;
 }
 
-/* The node makes the image, and what it has of it is fetched meanwhile. Waits so that a signal is
- * noticed. */
-static int fetch(struct save *s, enum vxc_image_compression compression)
+static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
-    begin_image(s, compression);
-    while (s->code == 0 && (!s->image.ready || s->taken < s->image.file_bytes || left(s) > 0)) {
-        look_at_image(s);
-        ask_pieces(s);
-        if (s->code == 0) {
-            wait_for_more(s);
-        }
-        (void)(s->image.ready ? show_progress(s, VXC_IMAGE_FETCHING, s->taken, s->image.file_bytes)
-                              : show_image(s));
+    struct save *s = data;
+    struct vxc_error own = {0};
+    const int rv = s->path != NULL
+                       ? vxc_aside_write(&s->aside, bytes, size, &own)
+                       : vxc_snapshot_pipe_write(&s->pipe, bytes, size, on_full_pipe, s, &own);
+
+    if (rv != 0 && s->code == 0) {
+        s->local = true;
+        *err = own;
+        return rv;
     }
     return s->code;
 }
 
-/* Its room in the node is free earlier so; without it, when the connection ends. */
-static void give_back(struct save *s)
+static int download(struct save *s, enum vxc_image_compression compression)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_END);
+    if (s->path != NULL) {
+        int rv;
 
-    request.id = s->image.id;
-    (void)vxc_client_call(s->cli->client, &request, NULL);
+        vxc_aside_close(&s->aside);
+        rv = vxc_aside_open_destination(&s->aside, s->path, &s->err);
+        s->local = rv != 0;
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return vxc_download_run(&s->download, compression, &s->err);
+}
+
+/* A snapshot ends with its connection. The save starts again unless it has written to a stream, or
+ * has got no further than an earlier attempt for the whole timeout. */
+static int download_with_restarts(struct save *s, enum vxc_image_compression compression)
+{
+    uint64_t farthest = 0;
+    uint64_t advanced_ms = 0;
+
+    for (;;) {
+        const int rv = download(s, compression);
+
+        if (advanced_ms == 0 || s->download.offset > farthest) {
+            farthest = s->download.offset;
+            advanced_ms = s->called_ms;
+        }
+        if (rv != VXC_ENOTFOUND || s->local || s->pipe.written != 0 ||
+            vxc_clock_now_ms() - advanced_ms >= s->cli->timeout_ms) {
+            return rv;
+        }
+        s->code = 0;
+        vxc_bar_clear(&s->bar.bar);
+        vxc_cli_say(s->cli, "the connection to the node was lost; starting the snapshot again");
+    }
 }
 
 /* ---- all of it ---- */
@@ -280,7 +178,7 @@ static int fail(struct save *s)
     if (s->path == NULL && s->local && s->code == VXC_ECLOSED) {
         return vxc_cli_fail(s->cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", s->err.text);
     }
-    if (s->path == NULL && !s->local && s->taken > 0) {
+    if (s->path == NULL && !s->local && s->pipe.written > 0) {
         (void)vxc_error_prefix(&s->err, "the snapshot on %s is incomplete", s->pipe.name);
     }
     if (s->local || s->code == VXC_ECANCELED) {
@@ -307,23 +205,29 @@ static int save(struct save *s, enum vxc_image_compression compression)
     int rv;
 
     vxc_thread_stand_back(); /* on the machine of a node, its clients come first */
-    if (s->path != NULL) {
-        (void)settle(s, vxc_aside_open_destination(&s->aside, s->path, &s->err));
-    }
-    if (s->code == 0 && fetch(s, compression) == 0) {
-        (void)finish(s);
+    s->download = (struct vxc_download){.data = s, .call = call, .put = put, .pause = on_pause};
+    s->code = download_with_restarts(s, compression);
+    if (s->code == 0) {
+        s->local = true;
+        s->code = s->path != NULL
+                      ? vxc_image_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
+                      : vxc_snapshot_pipe_end(&s->pipe, s->download.sha256, &s->bar.hooks, &s->err);
     }
     vxc_aside_close(&s->aside);
     vxc_progress_end(&s->bar);
     if (s->code == 0) {
-        give_back(s);
         vxc_cli_say(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                    s->path == NULL ? s->pipe.name : s->path, s->image.file_bytes, s->image.index);
-        return VXC_EXIT_DONE;
+                    s->path == NULL ? s->pipe.name : s->path, s->download.offset,
+                    s->download.snapshot.index);
     }
-    rv = fail(s);
-    vxc_client_free(s->cli->client); /* what is under way points to s */
-    s->cli->client = NULL;
+    rv = s->code == 0 ? VXC_EXIT_DONE : fail(s);
+    if (s->code != 0 ||
+        s->awaited != NULL) { /* the snapshot ends, and so does a request in flight */
+        vxc_client_free(s->cli->client);
+        s->cli->client = NULL;
+    }
+    vxc_buffer_free(&s->piece);
+    vxc_buffer_free(&s->record);
     return rv;
 }
 

@@ -1,0 +1,99 @@
+#include "node/data/download.h"
+
+#include "base/error.h"
+#include "base/order.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum {
+    POLL_MS = 5, /* the node's buffer lasts longer */
+    /* Small reads keep the node's turns short. They suffice for a snapshot that pauses for clients;
+     * large ones are for a download that has fallen behind by BACKLOG_BYTES. */
+    SMALL_READ_BYTES = 64 * 1024,
+    LARGE_READ_BYTES = 512 * 1024,
+    BACKLOG_BYTES = 2 * 1024 * 1024,
+};
+
+static int ask(struct vxc_download *d, const struct vxc_request *request, struct vxc_error *err)
+{
+    struct vxc_snapshot_record record;
+    struct vxc_bytes value;
+    const int rv = d->call(d->data, request, &value, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_snapshot_record_read(value, &record) != 0 || record.file_bytes < d->offset ||
+        (record.ready && record.sha256.size != sizeof d->sha256)) {
+        return vxc_error_set(err, VXC_EPROTO,
+                             "the node sent an invalid response to the snapshot request");
+    }
+    if (record.ready) {
+        memcpy(d->sha256, record.sha256.data, sizeof d->sha256);
+    }
+    record.sha256 = (struct vxc_bytes){0};
+    d->snapshot = record;
+    return 0;
+}
+
+int vxc_download_poll(struct vxc_download *d, struct vxc_error *err)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_GET);
+
+    request.id = d->snapshot.id;
+    return ask(d, &request, err);
+}
+
+/* Reads what the node has reported as written. */
+static int read_backlog(struct vxc_download *d, struct vxc_error *err)
+{
+    const uint64_t end = d->snapshot.file_bytes;
+    const uint32_t size_max = end - d->offset > BACKLOG_BYTES ? LARGE_READ_BYTES : SMALL_READ_BYTES;
+    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_READ);
+    int rv = 0;
+
+    request.id = d->snapshot.id;
+    while (rv == 0 && d->offset < end) {
+        struct vxc_bytes bytes;
+
+        request.number = (int64_t)d->offset;
+        request.limit_bytes = (uint32_t)vxc_min_u64(end - d->offset, size_max);
+        rv = d->call(d->data, &request, &bytes, err);
+        if (rv == 0 && bytes.size != request.limit_bytes) {
+            rv = vxc_error_set(err, VXC_EPROTO,
+                               "the node sent %zu bytes of the snapshot instead of %" PRIu32,
+                               bytes.size, request.limit_bytes);
+        }
+        rv = rv != 0 ? rv : d->put(d->data, bytes.data, bytes.size, err);
+        d->offset += rv == 0 ? bytes.size : 0;
+        rv = rv != 0 ? rv : d->pause(d->data, 0, err);
+    }
+    return rv;
+}
+
+int vxc_download_run(struct vxc_download *d, enum vxc_image_compression compression,
+                     struct vxc_error *err)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_BEGIN);
+    int rv;
+
+    d->offset = 0;
+    request.what = (int)compression;
+    request.flags = VXC_REQUEST_STREAM;
+    rv = ask(d, &request, err);
+    while (rv == 0 && (!d->snapshot.ready || d->offset < d->snapshot.file_bytes)) {
+        rv = d->offset < d->snapshot.file_bytes ? read_backlog(d, err)
+                                                : d->pause(d->data, POLL_MS, err);
+        rv = rv != 0 || d->snapshot.ready ? rv : vxc_download_poll(d, err);
+    }
+    if (rv == 0) { /* the next snapshot need not wait until this one is verified */
+        struct vxc_error ignored;
+        struct vxc_bytes value;
+
+        request = vxc_request(VXC_CALL_SNAPSHOT_END);
+        request.id = d->snapshot.id;
+        (void)d->call(d->data, &request, &value, &ignored); /* it also ends with the connection */
+    }
+    return rv;
+}

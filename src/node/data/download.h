@@ -1,0 +1,33 @@
+/* Streams a snapshot from a node through its client protocol, for `vxc snapshot save` and for
+ * scheduled backups. A node of an older release ignores the request to stream and stages the
+ * snapshot, which the same loop reads. */
+#ifndef VXC_NODE_DATA_DOWNLOAD_H
+#define VXC_NODE_DATA_DOWNLOAD_H
+
+#include "storage/image/image.h"
+#include "vxc/client.h"
+
+/* An error from a callback ends the download. */
+struct vxc_download {
+    void *data;
+    /* Sends a request and waits for its value, which is borrowed until the next call for the same
+     * operation. */
+    int (*call)(void *data, const struct vxc_request *request, struct vxc_bytes *value,
+                struct vxc_error *err);
+    /* Takes the bytes at `offset`. */
+    int (*put)(void *data, const void *bytes, size_t size, struct vxc_error *err);
+    /* Called after each step; sleeps for `ms`, which can be 0. */
+    int (*pause)(void *data, unsigned ms, struct vxc_error *err);
+
+    struct vxc_snapshot_record snapshot; /* as the node last reported it, without the SHA-256 */
+    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+    uint64_t offset; /* bytes that have been put */
+};
+
+/* Can be repeated. On success, the caller checks what it has stored against `sha256`. */
+int vxc_download_run(struct vxc_download *download, enum vxc_image_compression compression,
+                     struct vxc_error *err);
+/* Updates `snapshot`. A put that blocks calls this regularly, so that the node keeps the snapshot. */
+int vxc_download_poll(struct vxc_download *download, struct vxc_error *err);
+
+#endif
