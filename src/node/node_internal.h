@@ -63,7 +63,7 @@ struct vxc_damage {
     bool is_in_state;            /* opening failed because of the state alone */
     bool is_missing;             /* there was no state at all */
     struct vxc_error divergence; /* the majority has another digest; code 0 = it does not */
-    char moved_to[64];           /* the directory that now holds the corrupt state */
+    char moved_to[64]; /* the directory that now holds the corrupt state; "" = it was not corrupt */
 };
 
 struct vxc_node {
@@ -246,6 +246,10 @@ bool vxc_node_is_unused(const struct vxc_node *node);
 int vxc_node_discard_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
 int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
+/* Deletes the state, which must be closed. */
+int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
+/* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
+bool vxc_node_discard_damaged(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */
 int vxc_node_move_state_aside(struct vxc_node *node, struct vxc_error *err);
 

@@ -43,6 +43,11 @@ int vxc_node_discard_storage(struct vxc_node *n, struct vxc_error *err)
     return rv != 0 ? rv : vxc_node_open_storage(n, false, err);
 }
 
+int vxc_node_discard_state(struct vxc_node *n, struct vxc_error *err)
+{
+    return discard(n, "state", err);
+}
+
 int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
 {
     /* After a crash, the next start continues as long as "alone" exists. */
@@ -103,6 +108,19 @@ static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
             vxc_image_remove_folder(path);
         }
     }
+}
+
+bool vxc_node_discard_damaged(struct vxc_node *n)
+{
+    DIR *folder = opendir(n->identity.path);
+    unsigned long number = 0;
+
+    if (folder != NULL) {
+        number = highest_number(folder);
+        remove_older(n, folder, number + 1);
+        (void)closedir(folder); /* read-only */
+    }
+    return number != 0;
 }
 
 static int put_aside(struct vxc_node *n, struct vxc_error *err)

@@ -5,9 +5,11 @@
 #include "base/site.h"
 #include "node/data/lost_writes.h"
 #include "node/node_internal.h"
+#include "storage/disk/capacity.h"
 #include "storage/image/install.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 /* ---- hooks ---- */
@@ -136,9 +138,6 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_close_transfers(struct vxc_node *n)
 {
-    if (n->supply != NULL) {
-        vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
-    }
     vxc_supply_free(n->supply);
     vxc_fetch_free(n->fetch);
     n->supply = NULL;
@@ -183,7 +182,7 @@ static void restart_replica(struct vxc_node *n)
                          "index=%" PRIu64 " log_last_index=%" PRIu64,
                          vxc_store_meta(n->store)->applied_index, vxc_log_last_index(n->log));
     }
-    if (n->state == VXC_STATE_REPAIRING) {
+    if (n->state == VXC_STATE_REPAIRING && n->damage.moved_to[0] != '\0') {
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_REPAIRED,
                          "index=%" PRIu64 " damaged_state=%s",
                          vxc_store_meta(n->store)->applied_index, n->damage.moved_to);
@@ -192,14 +191,19 @@ static void restart_replica(struct vxc_node *n)
 
 /* ---- repair ---- */
 
-int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
+static bool start_repair(struct vxc_node *n)
 {
     struct vxc_error ignored = {0};
 
+    return vxc_node_open_log(n, &ignored) == 0 &&
+           vxc_stored_read(n->log, n->vote, NULL, &n->founding.stored, &ignored) == 0 &&
+           vxc_installer_repair(&n->installer, n->options.node_id, &n->founding.stored);
+}
+
+int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
+{
     vxc_node_record_corruption(n, VXC_CORRUPTION_STATE);
-    if (vxc_node_open_log(n, &ignored) != 0 ||
-        vxc_stored_read(n->log, n->vote, NULL, &n->founding.stored, &ignored) != 0 ||
-        !vxc_installer_repair(&n->installer, n->options.node_id, &n->founding.stored)) {
+    if (!start_repair(n)) {
         return err->code;
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DAMAGED,
@@ -220,6 +224,49 @@ static void repair_divergence(struct vxc_node *n)
         vxc_fatal_damage("%s", err.text);
     }
     vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
+}
+
+/* ---- disk space ---- */
+
+static bool blocks_snapshot(struct vxc_node *n)
+{
+    struct vxc_installer_space space = {
+        .is_remote = vxc_cluster_is_remote(n->cluster, n->installer.source.primary),
+        .has_diverged = vxc_replica_has_diverged(n->replica),
+        .free_bytes = vxc_capacity_of(n->identity.path).free,
+        .needed_bytes = vxc_fetch_state_bytes(n->fetch)};
+    struct vxc_store_stats stats;
+    struct vxc_stored stored;
+    struct vxc_error ignored;
+
+    vxc_store_stats(n->store, &stats);
+    space.state_bytes = stats.file_bytes;
+    return vxc_stored_read(n->log, n->vote, NULL, &stored, &ignored) == 0 &&
+           vxc_installer_can_repair(&stored.members, n->options.node_id) &&
+           vxc_installer_discards_state(&space);
+}
+
+/* A fetch has run out of disk space. Returns whether something was deleted for the next one. */
+static bool free_space(struct vxc_node *n)
+{
+    struct vxc_error err = {0};
+
+    if (vxc_node_discard_damaged(n)) {
+        (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "corrupt");
+        return true;
+    }
+    if (n->state != VXC_STATE_INSTALLING || !blocks_snapshot(n)) {
+        return false;
+    }
+    n->damage = (struct vxc_damage){0};
+    close_replica_and_storage(n);
+    if (vxc_node_discard_state(n, &err) != 0 || !start_repair(n)) {
+        vxc_fatal("cannot replace the outdated state: %s", err.text);
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "outdated");
+    vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
+    return true;
 }
 
 /* ---- the installer's steps ---- */
@@ -308,6 +355,10 @@ static uint64_t turn_installer(struct vxc_node *n)
     struct vxc_installer_view view;
 
     observe(n, &view);
+    if (view.fetch == VXC_FETCH_FAILED && view.fetch_error == VXC_ENOSPC && free_space(n)) {
+        vxc_fetch_end(n->fetch);
+        return 0;
+    }
     switch (vxc_installer_next(&n->installer, &view)) {
     case VXC_INSTALLER_WAIT:
         if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {

@@ -119,6 +119,14 @@ enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
     return continue_fetch(i, v);
 }
 
+bool vxc_installer_discards_state(const struct vxc_installer_space *s)
+{
+    const uint64_t needed = s->needed_bytes + s->needed_bytes / 16 + VXC_DISK_FLOOR_BYTES;
+
+    return !s->is_remote && !s->has_diverged && s->needed_bytes != 0 && s->free_bytes < needed &&
+           s->free_bytes + s->state_bytes >= needed;
+}
+
 enum vxc_state vxc_installer_state(const struct vxc_installer *i)
 {
     return i->phase == VXC_INSTALLER_IDLE        ? VXC_STATE_SERVING

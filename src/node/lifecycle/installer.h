@@ -73,6 +73,19 @@ bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
                                              const struct vxc_installer_view *view);
 
+/* A member whose installation has run out of disk space. */
+struct vxc_installer_space {
+    bool is_remote, has_diverged; /* the primary is in another site; the log contradicts it */
+    uint64_t free_bytes;
+    uint64_t state_bytes;  /* of its outdated state */
+    uint64_t needed_bytes; /* for the new one; 0 = unknown */
+};
+
+/* Whether it deletes its state, and continues as in a repair. That loses nothing: a quorum without
+ * this member has committed the offered entry. A remote or diverged member keeps its state, which
+ * may be the only copy outside the active site. */
+bool vxc_installer_discards_state(const struct vxc_installer_space *space);
+
 /* The state in which a running node must be after a step: serving, installing or repairing. */
 enum vxc_state vxc_installer_state(const struct vxc_installer *installer);
 

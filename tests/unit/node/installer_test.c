@@ -89,6 +89,26 @@ static struct vxc_stored stored_with(enum vxc_member_role own, enum vxc_member_r
     return (struct vxc_stored){.members = {2, {{SELF, own}, {PRIMARY, other}}}, .first_index = 40};
 }
 
+static void a_state_is_discarded_only_if_it_is_in_the_way_and_a_local_quorum_has_more(void **state)
+{
+    static const struct {
+        struct vxc_installer_space space; /* remote, diverged, free, state, needed */
+        bool discards;
+    } cases[] = {
+        {{false, false, 1ull << 30, 2ull << 30, 2ull << 30}, true},
+        {{true, false, 1ull << 30, 2ull << 30, 2ull << 30}, false},
+        {{false, true, 1ull << 30, 2ull << 30, 2ull << 30}, false},
+        {{false, false, 3ull << 30, 2ull << 30, 2ull << 30}, false},
+        {{false, false, 1ull << 30, 1ull << 30, 2ull << 30}, false},
+        {{false, false, 0, 2ull << 30, 0}, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_int_equal(vxc_installer_discards_state(&cases[i].space), cases[i].discards);
+    }
+}
+
 static void a_repair_needs_another_voter(void **state)
 {
     const struct vxc_stored sole_voter = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_STANDBY);
@@ -150,6 +170,7 @@ int main(void)
         TEST(the_primary_is_asked_last_and_its_failure_restarts_the_replica),
         TEST(a_full_disk_delays_the_next_attempt_by_the_length_of_the_last),
         TEST(a_snapshot_that_is_superseded_or_not_awaited_is_dropped),
+        TEST(a_state_is_discarded_only_if_it_is_in_the_way_and_a_local_quorum_has_more),
         TEST(a_repair_needs_another_voter),
         TEST(a_member_repairs_before_its_log_lists_it),
         TEST(a_repair_needs_a_snapshot_that_reaches_the_log),
