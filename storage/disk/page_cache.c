@@ -13,7 +13,7 @@
 
 enum {
     WINDOW_DIVISOR = 16,            /* of the memory limit */
-    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* LMDB's copy follows the walk by less (store_copy.c) */
+    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* LMDB's copy follows the walk by less (compact_copy.c) */
     WINDOW_STEPS = 4,               /* pages are dropped together, a step at a time */
     CALL_PAGES_MAX = 1024,          /* per system call, which can block mmap() in other threads */
 };

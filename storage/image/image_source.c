@@ -109,7 +109,7 @@ int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *sto
     }
     (void)pthread_mutex_lock(&store->gate);
     rv = describe(source, info, err);
-    rv = rv != 0 ? rv : vxc_store_copy_begin(&source->copy, store, err);
+    rv = rv != 0 ? rv : vxc_compact_copy_begin(&source->copy, store, err);
     (void)pthread_mutex_unlock(&store->gate);
     return rv;
 }

@@ -1,7 +1,7 @@
 /* What goes into an image: LMDB's compact copy of a state as a stream of bytes, and what is true of
  * just that state.
  *
- * Nothing of the copy is ever in a file (storage/state/store_copy.h). It is of whatever the last
+ * Nothing of the copy is ever in a file (storage/state/compact_copy.h). It is of whatever the last
  * commit is when it begins. So the store's gate is closed while the last commit is described and
  * until the first bytes of the copy are there: a commit that is due waits for those few
  * milliseconds.
@@ -13,12 +13,12 @@
 #define VXC_STORAGE_IMAGE_IMAGE_SOURCE_H
 
 #include "storage/image/image.h"
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 
 struct vxc_image_source {
     struct vxc_store *store; /* borrowed */
     uint64_t size;           /* bytes that the copy will have, about: for progress */
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
 };
 
 /* Puts index, term, counts … of the last commit into *info, all but cluster, node and time, and

@@ -23,7 +23,7 @@
 #include "base/order.h"
 #include "storage/disk/capacity.h"
 #include "storage/disk/disk.h"
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 #include "storage/state/verify.h"
 
 #include <errno.h>
@@ -153,8 +153,8 @@ void vxc_store_drop_compact(const struct vxc_store *store)
 /* Says whether to go on, with the bytes that are written. */
 typedef bool (*go_on_cb)(struct vxc_store *store, uint64_t done);
 
-static int write_steps(struct vxc_store *store, struct vxc_store_copy *copy, int fd, void *step_of,
-                       go_on_cb go_on, struct vxc_error *err)
+static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
+                       void *step_of, go_on_cb go_on, struct vxc_error *err)
 {
     struct vxc_disk_trickle trickle = {0};
     uint64_t done = 0;
@@ -162,7 +162,7 @@ static int write_steps(struct vxc_store *store, struct vxc_store_copy *copy, int
     int rv;
 
     do {
-        rv = vxc_store_copy_read(copy, step_of, STEP_SIZE, &got, err);
+        rv = vxc_compact_copy_read(copy, step_of, STEP_SIZE, &got, err);
         if (rv != 0) {
             return rv;
         }
@@ -183,13 +183,13 @@ static int write_steps(struct vxc_store *store, struct vxc_store_copy *copy, int
 static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vxc_error *err)
 {
     void *memory = vxc_malloc(STEP_SIZE);
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
     int rv = memory == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-                            : vxc_store_copy_begin(&copy, store, err);
+                            : vxc_compact_copy_begin(&copy, store, err);
 
     if (rv == 0) {
         rv = write_steps(store, &copy, fd, memory, go_on, err);
-        vxc_store_copy_end(&copy);
+        vxc_compact_copy_end(&copy);
     }
     vxc_free(memory);
     return rv;

@@ -3,7 +3,7 @@
 
 #include "node/node_internal.h"
 #include "storage/log/log_pending.h"
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 #include "unit/tls/folder.h"
 #include "vxc/client.h"
 
@@ -181,7 +181,7 @@ static void a_worker_does_not_hold_the_connection_of_a_client(void **state)
 static void a_worker_does_not_hold_the_snapshot_pipe(void **state)
 {
     static char bytes[1 << 20];
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
     struct vxc_client *client;
     size_t got;
 
@@ -196,13 +196,13 @@ static void a_worker_does_not_hold_the_snapshot_pipe(void **state)
     vxc_client_free(client);
     vxc_node_free(place.node);
     start(&place);
-    assert_int_equal(vxc_store_copy_begin(&copy, place.node->store, NULL), 0);
+    assert_int_equal(vxc_compact_copy_begin(&copy, place.node->store, NULL), 0);
     (void)fork_worker();
     (void)alarm(TEST_HANG_S);
     do {
-        assert_int_equal(vxc_store_copy_read(&copy, bytes, sizeof bytes, &got, NULL), 0);
+        assert_int_equal(vxc_compact_copy_read(&copy, bytes, sizeof bytes, &got, NULL), 0);
     } while (got == sizeof bytes);
-    vxc_store_copy_end(&copy);
+    vxc_compact_copy_end(&copy);
     (void)alarm(0);
 }
 

@@ -5,7 +5,7 @@
 #include "base/memory_limit.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/prefetch.h"
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -162,14 +162,14 @@ static void scan(size_t rows)
 static void copy_state(void)
 {
     static uint8_t chunk[64 * 1024];
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
     size_t got;
 
-    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
+    assert_int_equal(vxc_compact_copy_begin(&copy, f.store, NULL), 0);
     do {
-        assert_int_equal(vxc_store_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
+        assert_int_equal(vxc_compact_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
     } while (got == sizeof chunk);
-    vxc_store_copy_end(&copy);
+    vxc_compact_copy_end(&copy);
 }
 
 static void verify_state(void)
@@ -392,7 +392,7 @@ static uint64_t count_file_pages(void)
 static void only_the_current_version_of_rewritten_rows_stays_cached(void **state)
 {
     enum { COMMITS = 4 };
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
     struct rusage now;
 
     (void)state;
@@ -402,7 +402,7 @@ static void only_the_current_version_of_rewritten_rows_stays_cached(void **state
     const uint64_t pages_before = f.pages = count_file_pages();
     const uint64_t cached_before = cached_bytes();
 
-    assert_int_equal(vxc_store_copy_begin(&copy, f.store, NULL), 0);
+    assert_int_equal(vxc_compact_copy_begin(&copy, f.store, NULL), 0);
     for (size_t commit = 0; commit < COMMITS; commit++) {
         for (size_t i = 0; i < HOT_ROWS; i++) {
             changes[i] = (struct vxc_store_change){.db = VXC_DB_MAPS,
@@ -416,7 +416,7 @@ static void only_the_current_version_of_rewritten_rows_stays_cached(void **state
     const uint64_t version_bytes = (f.pages - pages_before) * f.page_size / COMMITS;
 
     assert_in_range(cached_bytes(), 1, cached_before + version_bytes / 2);
-    vxc_store_copy_end(&copy);
+    vxc_compact_copy_end(&copy);
     assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
     get_rows(HOT_ROWS);
     assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);

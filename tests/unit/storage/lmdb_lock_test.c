@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 
 enum { FORMAT_AT = 4, READER_MUTEX_AT = 8, MAPPED_SIZE = 256 };
 
@@ -304,7 +304,7 @@ static void a_blocked_commit_does_not_prevent_closing(void **state)
 static void a_held_reader_mutex_fails_only_copies(void **state)
 {
     const uint8_t key[8] = {0};
-    struct vxc_store_copy copy;
+    struct vxc_compact_copy copy;
     struct vxc_slice body;
     uint8_t byte;
     size_t size;
@@ -316,11 +316,11 @@ static void a_held_reader_mutex_fails_only_copies(void **state)
     tool = start_tool(HOLDS_READER_MUTEX);
     commit_value(f.store, 0, 1);
     assert_int_equal(vxc_store_get(f.store, VXC_DB_COUNTERS, vxc_slice(key, 8), &body, NULL), 0);
-    expect_locked(vxc_store_copy_begin(&copy, f.store, &f.err));
+    expect_locked(vxc_compact_copy_begin(&copy, f.store, &f.err));
     kill_tool(tool);
-    assert_int_equal(vxc_store_copy_begin(&copy, f.store, &f.err), 0);
-    assert_int_equal(vxc_store_copy_read(&copy, &byte, 1, &size, &f.err), 0);
-    vxc_store_copy_end(&copy);
+    assert_int_equal(vxc_compact_copy_begin(&copy, f.store, &f.err), 0);
+    assert_int_equal(vxc_compact_copy_read(&copy, &byte, 1, &size, &f.err), 0);
+    vxc_compact_copy_end(&copy);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -6,14 +6,14 @@
  *
  * LMDB neither checks nor prefetches the pages. A walk over the same commit does both, on the
  * reader's thread and slightly ahead of LMDB. */
-#ifndef VXC_STORAGE_STATE_STORE_COPY_H
-#define VXC_STORAGE_STATE_STORE_COPY_H
+#ifndef VXC_STORAGE_STATE_COMPACT_COPY_H
+#define VXC_STORAGE_STATE_COMPACT_COPY_H
 
 #include "storage/state/store.h"
 
 #include <pthread.h>
 
-struct vxc_store_copy {
+struct vxc_compact_copy {
     struct vxc_store *store; /* borrowed */
     pthread_t thread;        /* copies */
     int from;                /* the pipe; -1 = nothing is under way */
@@ -25,14 +25,14 @@ struct vxc_store_copy {
 
 /* Begins to copy the last commit. It returns when the first bytes are there: until then the caller
  * sees to it that nobody commits or closes the environment. On failure nothing is under way. */
-int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
+int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
                          struct vxc_error *err);
 
 /* The next bytes: all `size` of them unless it ends before; 0 at its end. VXC_ECORRUPT. */
-int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
+int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size, size_t *got,
                         struct vxc_error *err);
 
 /* Ends the copy, also in the middle. May be called at any time once it has begun. */
-void vxc_store_copy_end(struct vxc_store_copy *copy);
+void vxc_compact_copy_end(struct vxc_compact_copy *copy);
 
 #endif

@@ -1,4 +1,4 @@
-#include "storage/state/store_copy.h"
+#include "storage/state/compact_copy.h"
 
 #include "base/fork.h"
 #include "base/thread.h"
@@ -14,14 +14,14 @@ enum {
     LEAD_BYTES = 4 * PIPE_SIZE, /* of the walk; more than the pipe and LMDB's two buffers hold */
 };
 
-static int failed(const struct vxc_store_copy *copy, int rc, struct vxc_error *err)
+static int failed(const struct vxc_compact_copy *copy, int rc, struct vxc_error *err)
 {
     return vxc_store_fail(copy->store, err, rc, "copy the state");
 }
 
 static void *run_copy(void *data)
 {
-    struct vxc_store_copy *copy = data;
+    struct vxc_compact_copy *copy = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* for people who look at threads */
     copy->rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
@@ -32,7 +32,7 @@ static void *run_copy(void *data)
     return NULL;
 }
 
-static int start(struct vxc_store_copy *copy, struct vxc_error *err)
+static int start(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     int ends[2];
     int rc;
@@ -54,7 +54,7 @@ static int start(struct vxc_store_copy *copy, struct vxc_error *err)
 }
 
 /* Its first bytes, or its end: the copy's transaction has begun, or never will. */
-static int await(const struct vxc_store_copy *copy, struct vxc_error *err)
+static int await(const struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     struct pollfd ready = {.fd = copy->from, .events = POLLIN};
 
@@ -66,7 +66,7 @@ static int await(const struct vxc_store_copy *copy, struct vxc_error *err)
     return 0;
 }
 
-static int begin_walk(struct vxc_store_copy *copy, struct vxc_error *err)
+static int begin_walk(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     MDB_txn *txn;
     const int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &txn);
@@ -79,7 +79,7 @@ static int begin_walk(struct vxc_store_copy *copy, struct vxc_error *err)
 }
 
 /* A closed pipe ends the copy at its next write: LMDB takes the SIGPIPE on its own thread. */
-static void stop(struct vxc_store_copy *copy)
+static void stop(struct vxc_compact_copy *copy)
 {
     if (copy->from >= 0) {
         (void)close(copy->from);                /* was only read from */
@@ -88,23 +88,23 @@ static void stop(struct vxc_store_copy *copy)
     }
 }
 
-int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
-                         struct vxc_error *err)
+int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
+                           struct vxc_error *err)
 {
     int rv;
 
-    *copy = (struct vxc_store_copy){.store = store, .from = -1};
+    *copy = (struct vxc_compact_copy){.store = store, .from = -1};
     rv = begin_walk(copy, err);
     rv = rv != 0 ? rv : start(copy, err);
     rv = rv != 0 ? rv : await(copy, err);
     if (rv != 0) {
-        vxc_store_copy_end(copy);
+        vxc_compact_copy_end(copy);
     }
     return rv;
 }
 
-int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
-                        struct vxc_error *err)
+int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size, size_t *got,
+                          struct vxc_error *err)
 {
     uint8_t *to = data;
     size_t done = 0;
@@ -135,7 +135,7 @@ int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, si
     return done < size ? vxc_verify_walk_to(copy->walk, UINT64_MAX, err) : 0;
 }
 
-void vxc_store_copy_end(struct vxc_store_copy *copy)
+void vxc_compact_copy_end(struct vxc_compact_copy *copy)
 {
     stop(copy);
     vxc_verify_walk_end(copy->walk);
