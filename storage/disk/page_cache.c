@@ -30,10 +30,11 @@ struct pages {
 struct vxc_page_cache vxc_page_cache_measure(void)
 {
     const struct vxc_memory_limit limit = vxc_memory_limit_get();
-    const uint64_t capacity =
-        (limit.bytes - vxc_min_u64(limit.anonymous_bytes, limit.bytes)) / 4 * 3;
+    const uint64_t available = limit.bytes - vxc_min_u64(limit.anonymous_bytes, limit.bytes);
+    const uint64_t capacity = available / 4 * 3;
 
     return (struct vxc_page_cache){.memory_bytes = limit.bytes,
+                                   .available_bytes = available,
                                    .capacity_bytes = capacity,
                                    .spare_bytes =
                                        capacity - vxc_min_u64(limit.mapped_bytes, capacity)};

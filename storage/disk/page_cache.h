@@ -13,9 +13,10 @@
 #include <stdint.h>
 
 struct vxc_page_cache {
-    uint64_t memory_bytes;   /* the limit, which the page cache shares with the heaps */
-    uint64_t capacity_bytes; /* of the largest file that can be expected to stay cached */
-    uint64_t spare_bytes;    /* of that capacity, which no process has mapped */
+    uint64_t memory_bytes;    /* the limit, which the page cache shares with the heaps */
+    uint64_t available_bytes; /* that the heaps leave */
+    uint64_t capacity_bytes;  /* of the largest file that can be expected to stay cached */
+    uint64_t spare_bytes;     /* of that capacity, which no process has mapped */
 };
 
 /* Reads several small files, so do not call it for each page. */

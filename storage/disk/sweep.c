@@ -6,8 +6,6 @@
 #include <stdlib.h>
 
 enum {
-    REQUESTS_MAX = 4,           /* in flight; other users of the disk wait behind them */
-    GAP_BYTES_MAX = 128 * 1024, /* take about as long as another request */
     CREDIT_DIVISOR = 4,
     MEMORY_DIVISOR = 6,         /* with short keys, enough for a state of ten times the memory */
     QUEUED_BYTES_MAX = 1 << 30, /* the offset of a note has 32 bits */
@@ -72,7 +70,7 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
         const uint64_t gap = (vxc_max_u64(next->page, end) - end) * file->page_size;
         const uint64_t size = (next->page + next->count - first) * file->page_size;
 
-        if (end > first && (gap > vxc_min_u64(file->credit_bytes, GAP_BYTES_MAX) ||
+        if (end > first && (gap > vxc_min_u64(file->credit_bytes, VXC_SWEEP_GAP_BYTES_MAX) ||
                             size > VXC_PREFETCH_REQUEST_BYTES_MAX)) {
             break;
         }
@@ -90,7 +88,7 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
     struct vxc_sweep_file *file = sweep->file;
     struct range *ranges = ranges_of(sweep);
     const size_t count = count_of(sweep);
-    struct request ring[REQUESTS_MAX];
+    struct request ring[VXC_SWEEP_REQUESTS_MAX];
     size_t submitted = 0, visited = 0; /* ranges */
     int rv = 0;
 
@@ -98,11 +96,11 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
         qsort(ranges, count, sizeof *ranges, compare_ranges);
     }
     for (size_t head = 0, tail = 0; rv == 0 && visited < count; head++) {
-        const struct request *request = &ring[head % REQUESTS_MAX];
+        const struct request *request = &ring[head % VXC_SWEEP_REQUESTS_MAX];
 
-        for (; tail < head + REQUESTS_MAX && submitted < count; tail++) {
-            ring[tail % REQUESTS_MAX] = submit(sweep, submitted);
-            submitted = ring[tail % REQUESTS_MAX].ranges_end;
+        for (; tail < head + VXC_SWEEP_REQUESTS_MAX && submitted < count; tail++) {
+            ring[tail % VXC_SWEEP_REQUESTS_MAX] = submit(sweep, submitted);
+            submitted = ring[tail % VXC_SWEEP_REQUESTS_MAX].ranges_end;
         }
         sweep->first = request->first;
         sweep->end = request->end;

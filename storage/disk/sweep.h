@@ -12,6 +12,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum {
+    VXC_SWEEP_REQUESTS_MAX = 4,           /* in flight; other users of the disk wait behind them */
+    VXC_SWEEP_GAP_BYTES_MAX = 128 * 1024, /* take about as long as another request */
+};
+
 /* Shared by the sweeps of one pass. */
 struct vxc_sweep_file {
     const uint8_t *map;

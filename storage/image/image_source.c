@@ -1,5 +1,6 @@
 #include "storage/image/image_source.h"
 
+#include "base/order.h"
 #include "storage/image/image_read.h"
 #include "storage/state/store_internal.h"
 
@@ -97,19 +98,29 @@ static int describe(struct vxc_image_source *s, struct vxc_image_info *info, str
 
 /* ---- all of it ---- */
 
+static int on_verified(void *data, uint64_t bytes, struct vxc_error *err)
+{
+    const struct vxc_image_source *source = data;
+
+    return vxc_image_tell(source->progress, VXC_IMAGE_CHECKING, bytes,
+                          vxc_max_u64(bytes, source->size), err);
+}
+
 int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *store,
                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
                           struct vxc_error *err)
 {
     int rv = vxc_image_tell(progress, VXC_IMAGE_BEGINNING, 0, 0, err);
 
-    *source = (struct vxc_image_source){.store = store, .copy.from = -1};
+    *source = (struct vxc_image_source){.store = store, .progress = progress};
     if (rv != 0) {
         return rv;
     }
     (void)pthread_mutex_lock(&store->gate);
     rv = describe(source, info, err);
-    rv = rv != 0 ? rv : vxc_compact_copy_begin(&source->copy, store, err);
+    rv = rv != 0 ? rv
+                 : vxc_store_copy_begin(&source->copy, store,
+                                        (struct vxc_pages_progress){source, on_verified}, err);
     (void)pthread_mutex_unlock(&store->gate);
     return rv;
 }

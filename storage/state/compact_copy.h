@@ -1,4 +1,5 @@
-/* LMDB's compact copy of a state as a stream of bytes: the same pages without the free ones.
+/* LMDB's compact copy of a state as a stream of bytes: the live pages in key order, which speeds up
+ * the scans after a compaction. Snapshots use store_copy.h.
  *
  * LMDB copies itself on a thread of its own into a pipe, so that whoever reads the other end says
  * how fast it goes, where the bytes go, and when it is enough. The copy's read transaction pins
@@ -26,11 +27,11 @@ struct vxc_compact_copy {
 /* Begins to copy the last commit. It returns when the first bytes are there: until then the caller
  * sees to it that nobody commits or closes the environment. On failure nothing is under way. */
 int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
-                         struct vxc_error *err);
+                           struct vxc_error *err);
 
 /* The next bytes: all `size` of them unless it ends before; 0 at its end. VXC_ECORRUPT. */
 int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size, size_t *got,
-                        struct vxc_error *err);
+                          struct vxc_error *err);
 
 /* Ends the copy, also in the middle. May be called at any time once it has begun. */
 void vxc_compact_copy_end(struct vxc_compact_copy *copy);

@@ -242,9 +242,14 @@ int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
                             struct vxc_store_sums *sums, struct vxc_error *err);
 int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
 
-/* ---- verifying an open state in steps (verify.c) ---- */
+/* ---- verifying an open state (verify.c) ---- */
 
+struct vxc_pages_copy;
 struct vxc_verify_walk;
+
+/* Verifies the pinned commit of `copy` in file order, which prepares that copy. */
+int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy,
+                        struct vxc_error *err);
 
 /* Takes over the read transaction, also when it returns NULL for lack of memory. */
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);

@@ -265,22 +265,19 @@ static bool needs_order(void *data, struct vxc_slice database)
     return t->balance == NULL || find_database(database) == VXC_DB_GARBAGE;
 }
 
-int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
-                    struct vxc_error *err)
+static int verify_commit(struct vxc_mapped_file file, const char *path,
+                         const struct vxc_pages_meta *meta, struct vxc_pages_copy *copy,
+                         struct vxc_verify_report *report, struct vxc_error *err)
 {
     struct balance balance = {0};
     struct tally t = {.balance = &balance, .db = VXC_DB_COUNT};
-    const struct vxc_pages_visitor visitor = {&t, on_row, needs_order};
-    struct vxc_pages_meta meta;
-    int rv = vxc_pages_read_meta(fd, path, &meta, err);
+    const struct vxc_pages_visitor visitor = {&t, on_row, needs_order, copy};
+    int rv = vxc_pages_walk(file, path, meta, &visitor, err);
 
-    if (rv == 0) {
-        rv = vxc_pages_walk(fd, path, &meta, &visitor, err);
-    }
     vxc_buffer_free(&balance.garbage);
     if (rv == 0 && (balance.sum != 0 || balance.inconclusive)) {
         t = (struct tally){.db = VXC_DB_COUNT}; /* only key order can identify the object */
-        rv = vxc_pages_walk(fd, path, &meta, &visitor, err);
+        rv = vxc_pages_walk(file, path, meta, &visitor, err);
     }
     if (rv == 0) {
         rv = compare_sums(&t, path, err);
@@ -289,6 +286,25 @@ int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
         *report = t.report;
     }
     return rv;
+}
+
+int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
+                    struct vxc_error *err)
+{
+    struct vxc_pages_meta meta;
+    const int rv = vxc_pages_read_meta(fd, path, &meta, err);
+
+    return rv != 0
+               ? rv
+               : verify_commit((struct vxc_mapped_file){.fd = fd}, path, &meta, NULL, report, err);
+}
+
+int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy,
+                        struct vxc_error *err)
+{
+    struct vxc_verify_report report;
+
+    return verify_commit(file, copy->path, &copy->meta, copy, &report, err);
 }
 
 /* ---- an open state, in steps ---- */

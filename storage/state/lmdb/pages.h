@@ -4,7 +4,7 @@
  * newer one and checks everything that LMDB relies on: page numbers, types and depths, node bounds,
  * key order, entry counts, and that every page is used at most once or free, never both. Branch
  * pages are read in key order, and leaves and large values in file order. The file is read through
- * a private mapping: do it in a child (verify.c), for a disk that fails answers with a signal. The
+ * a mapping, so a disk error raises a signal: prefer a child process (verify_child.c). The
  * format is that of liblmdb 0.9 on a 64-bit little-endian machine; docs/reference/format.md says
  * where its fields are.
  */
@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "storage/disk/page_cache.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,6 +24,7 @@ enum { VXC_PAGES_META_COUNT = 2 }; /* at the start of the file; commits alternat
 struct vxc_pages_tree {
     uint16_t flags;
     uint16_t depth;
+    uint64_t branch_pages, leaf_pages, overflow_pages;
     uint64_t entries;
     uint64_t root; /* page number; VXC_PAGES_NONE when empty */
 };
@@ -32,6 +34,7 @@ struct vxc_pages_tree {
 struct vxc_pages_meta {
     uint64_t file_size; /* bytes */
     uint64_t page_size; /* bytes */
+    uint64_t map_size;  /* bytes */
     uint64_t last_page; /* greatest page number ever given out */
     uint64_t txnid;
     struct vxc_pages_tree free; /* freed pages by transaction */
@@ -75,10 +78,52 @@ struct vxc_pages_visitor {
     /* Whether the rows of a database must arrive in key order, and before those of databases with
      * greater names. That is slow for a large one. NULL = none must. */
     bool (*needs_order)(void *data, struct vxc_slice database);
+    struct vxc_pages_copy *copy; /* prepared by the walk; may be NULL */
 };
 
-/* Walks all named databases. VXC_ECORRUPT with the offset of the page. */
-int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta,
+/* Walks all named databases. Maps the file unless `file` has a map of all of it. VXC_ECORRUPT with
+ * the offset of the page. */
+int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct vxc_pages_meta *meta,
                    const struct vxc_pages_visitor *visitor, struct vxc_error *err);
+
+/* ---- copying a commit ----
+ *
+ *     init → vxc_pages_walk() → vxc_pages_copy_page() for each copied page, in order → deinit
+ *
+ * The copy is an LMDB file with the live pages in their original order, and no free pages. It has no
+ * trace of deleted rows: every unused byte is zero, and every separator in a branch page is a prefix
+ * of a live key. That needs facts from other pages, which the walk collects in 4 bytes per page. */
+
+struct vxc_pages_progress {
+    void *data;
+    /* Called after about every 256 KiB that the walk has verified, with their total. A code other
+     * than 0 ends the walk. May be NULL. */
+    int (*on_progress)(void *data, uint64_t bytes, struct vxc_error *err);
+};
+
+struct vxc_pages_copy {
+    const char *path; /* borrowed; for messages */
+    struct vxc_pages_meta meta;
+    uint64_t end_page; /* follows the last copied page of the source; set by the walk */
+    /* private */
+    struct vxc_pages_progress progress;
+    struct vxc_pages_note *notes; /* for each page of the source */
+    uint32_t *ranks;              /* for each group of notes, the copied pages before it */
+    uint64_t page_count;          /* of the copy */
+    uint64_t checksum;            /* of what the walk has read, less what has been copied */
+};
+
+/* VXC_ENOMEM, VXC_ETOOBIG, VXC_ECORRUPT. */
+int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
+                        const struct vxc_pages_meta *meta, struct vxc_pages_progress progress,
+                        struct vxc_error *err);
+/* The first copied page of the source in [first, end), or `end`. */
+uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, uint64_t end);
+/* Converts the source's page `number` into the next page of the copy. VXC_ECORRUPT, at the latest
+ * for the last page, if any page differs from what the walk has read. */
+int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *from,
+                        uint8_t *to, struct vxc_error *err);
+/* Accepts a copy that is all zeros. */
+void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 
 #endif

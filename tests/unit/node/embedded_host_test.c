@@ -177,8 +177,8 @@ static void a_worker_does_not_hold_the_connection_of_a_client(void **state)
     await_connections(0);
 }
 
-/* A snapshot reads this copy to its end. Two megabytes of rows keep the pipe open until then. */
-static void a_worker_does_not_hold_the_snapshot_pipe(void **state)
+/* A compaction reads this copy to its end. Two megabytes of rows keep the pipe open until then. */
+static void a_worker_does_not_hold_the_compaction_pipe(void **state)
 {
     static char bytes[1 << 20];
     struct vxc_compact_copy copy;
@@ -349,7 +349,7 @@ int main(void)
         TEST(the_worker_of_a_killed_host_holds_no_lock_port_or_connection),
         TEST(a_node_restarts_on_its_port_while_a_worker_lives),
         TEST(a_worker_does_not_hold_the_connection_of_a_client),
-        TEST(a_worker_does_not_hold_the_snapshot_pipe),
+        TEST(a_worker_does_not_hold_the_compaction_pipe),
         TEST(the_exit_handlers_of_a_child_do_not_affect_the_parent),
         TEST(sigterm_for_a_worker_stops_only_the_worker),
         TEST(the_wait_for_a_pending_write_can_be_canceled),

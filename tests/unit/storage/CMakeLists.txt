@@ -21,6 +21,7 @@ vxc_test(storage lmdb_lock LINK vxc_state -Wl,--wrap=poll)
 vxc_test(storage lmdb_pages SOAK VXC_LMDB_WORKLOADS=3000 NO_TSAN LINK vxc_state vxc_lmdb)
 vxc_test(storage lmdb_version NO_TSAN LINK vxc_state -Wl,--wrap=mdb_version)
 vxc_test(storage store LINK vxc_state)
+vxc_test(storage store_copy SOAK LINK vxc_state vxc_lmdb)
 vxc_test(storage store_space SYSTEM LINK vxc_state vxc_lmdb)
 vxc_test(storage store_idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check)
 vxc_test(storage store_pace LINK vxc_state

@@ -6,6 +6,7 @@
 #include "storage/disk/disk.h"
 #include "storage/disk/prefetch.h"
 #include "storage/state/compact_copy.h"
+#include "storage/state/store_copy.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -159,7 +160,20 @@ static void scan(size_t rows)
     }
 }
 
-static void copy_state(void)
+static void copy_for_snapshot(void)
+{
+    static uint8_t chunk[64 * 1024];
+    struct vxc_store_copy copy;
+    size_t got;
+
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, (struct vxc_pages_progress){0}, NULL), 0);
+    do {
+        assert_int_equal(vxc_store_copy_read(&copy, chunk, sizeof chunk, &got, NULL), 0);
+    } while (got == sizeof chunk);
+    vxc_store_copy_end(&copy);
+}
+
+static void copy_for_compaction(void)
 {
     static uint8_t chunk[64 * 1024];
     struct vxc_compact_copy copy;
@@ -226,7 +240,7 @@ static void expect_fast_passes(void)
     expect_large_requests();
 
     evict();
-    copy_state();
+    copy_for_compaction();
     expect_at_most(f.pages * 3 / 2, f.pages / 3); /* LMDB starts before the walk */
 
     evict();
@@ -287,6 +301,25 @@ static void scattered_pages_beyond_memory_cause_few_useless_reads(void **state)
     expect_fast_verification();
 }
 
+static uint64_t requests_of(void (*pass)(void))
+{
+    struct rusage now;
+
+    evict();
+    pass();
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    return (uint64_t)(now.ru_majflt - f.before.ru_majflt) + f.prefetches;
+}
+
+static void a_snapshot_needs_at_most_twice_the_requests_of_a_start(void **state)
+{
+    (void)state;
+    fill(SCATTERING_COMMITS);
+    const uint64_t start = requests_of(verify_state);
+
+    assert_in_range(requests_of(copy_for_snapshot), 1, 2 * start);
+}
+
 static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
 {
     enum { SIZE = 16 * VXC_MIB, KEPT = 4 * VXC_MIB };
@@ -345,7 +378,8 @@ static void a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read(vo
     (void)state;
     f.mapped = f.memory = 16 * VXC_MIB;
     fill(SCATTERING_COMMITS);
-    expect_cache_as_before(copy_state);
+    expect_cache_as_before(copy_for_snapshot);
+    expect_cache_as_before(copy_for_compaction);
     expect_cache_as_before(verify_state);
     expect_cache_as_before(scan_offline);
 }
@@ -392,7 +426,7 @@ static uint64_t count_file_pages(void)
 static void only_the_current_version_of_rewritten_rows_stays_cached(void **state)
 {
     enum { COMMITS = 4 };
-    struct vxc_compact_copy copy;
+    struct vxc_store_copy copy;
     struct rusage now;
 
     (void)state;
@@ -402,7 +436,7 @@ static void only_the_current_version_of_rewritten_rows_stays_cached(void **state
     const uint64_t pages_before = f.pages = count_file_pages();
     const uint64_t cached_before = cached_bytes();
 
-    assert_int_equal(vxc_compact_copy_begin(&copy, f.store, NULL), 0);
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, (struct vxc_pages_progress){0}, NULL), 0);
     for (size_t commit = 0; commit < COMMITS; commit++) {
         for (size_t i = 0; i < HOT_ROWS; i++) {
             changes[i] = (struct vxc_store_change){.db = VXC_DB_MAPS,
@@ -416,7 +450,7 @@ static void only_the_current_version_of_rewritten_rows_stays_cached(void **state
     const uint64_t version_bytes = (f.pages - pages_before) * f.page_size / COMMITS;
 
     assert_in_range(cached_bytes(), 1, cached_before + version_bytes / 2);
-    vxc_compact_copy_end(&copy);
+    vxc_store_copy_end(&copy);
     assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
     get_rows(HOT_ROWS);
     assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
@@ -433,6 +467,7 @@ int main(void)
         CASE(sequential_pages_are_read_in_large_requests),
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
         CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
+        CASE(a_snapshot_needs_at_most_twice_the_requests_of_a_start),
         CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
         CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
         CASE(a_verification_fills_the_spare_memory),

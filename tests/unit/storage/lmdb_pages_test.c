@@ -82,7 +82,9 @@ static int walk(const struct workload *w, struct vxc_pages_meta *meta, void *has
 
     assert_lmdb(mdb_env_get_fd(w->env, &fd));
     rv = vxc_pages_read_meta(fd, "data.mdb", meta, err);
-    return rv != 0 ? rv : vxc_pages_walk(fd, "data.mdb", meta, &visitor, err);
+    return rv != 0 ? rv
+                   : vxc_pages_walk((struct vxc_mapped_file){.fd = fd}, "data.mdb", meta, &visitor,
+                                    err);
 }
 
 static struct vxc_pages_meta verify(const struct workload *w)
