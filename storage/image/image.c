@@ -248,7 +248,7 @@ int vxc_image_extract(const char *path, const char *folder,
     struct vxc_image_reader reader;
     bool made;
     int fd;
-    int rv = vxc_image_reader_open(path, &reader, err);
+    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -352,7 +352,7 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
                           struct vxc_error *err)
 {
     struct vxc_image_reader reader;
-    int rv = vxc_image_reader_open(path, &reader, err);
+    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -364,7 +364,7 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
     if (rv == 0) {
         rv = check_state(scratch->fd, "data.mdb", &reader.info, progress, err);
         if (rv != 0 && rv != VXC_ECANCELED) {
-            (void)vxc_error_prefix(err, "%s, unpacked", path);
+            (void)vxc_error_prefix(err, "%s, unpacked", reader.path);
         }
     }
     if (rv == 0) {

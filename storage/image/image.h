@@ -151,6 +151,9 @@ int vxc_image_inspect_aside(const struct vxc_aside *aside,
  * cheap for a large file as for a small one. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
 int vxc_image_glance(const char *path, struct vxc_image_info *info, struct vxc_error *err);
 
+/* The functions below also accept a FIFO as `path`, and "-" for standard input. */
+#define VXC_IMAGE_STDIN_NAME "standard input"
+
 /* As vxc_image_inspect(), and then unpacks it in `scratch` (NULL: $TMPDIR or /tmp), walks all rows,
  * and compares digests and counts. Needs room for the whole state there, given back before it
  * returns. */
@@ -218,13 +221,14 @@ struct vxc_image_restore_hooks {
                  struct vxc_error *err);
 };
 
+struct vxc_image_reader; /* image_read.h */
+
 /* Makes the data directory of a new node: state, log and vote, and last the file `node`, without
- * which no vxcd starts there. `folder` must be absent or empty: VXC_EEXISTS. On failure what was
- * made is removed. If root restores into the directory of another user, that user owns the
- * files. */
-int vxc_image_restore(const char *path, const char *folder, uint64_t node_id,
+ * which no vxcd starts there. `reader` is borrowed, and has read only the header. `folder` must be
+ * absent or empty: VXC_EEXISTS. On failure what was made is removed. If root restores into the
+ * directory of another user, that user owns the files. */
+int vxc_image_restore(struct vxc_image_reader *reader, const char *folder, uint64_t node_id,
                       const struct vxc_image_restore_hooks *hooks,
-                      const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                      struct vxc_error *err);
+                      const struct vxc_image_progress *progress, struct vxc_error *err);
 
 #endif

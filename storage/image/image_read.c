@@ -6,8 +6,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+enum {
+    CANCEL_POLL_MS = 100,     /* while a stream has no data */
+    PIPE_BYTES = 1024 * 1024, /* lets the writer run ahead; the most without privilege */
+};
 
 int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_step step,
                    uint64_t done, uint64_t total, struct vxc_error *err)
@@ -19,6 +26,21 @@ int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_ste
     return 0;
 }
 
+/* read(), except that it fails with ECANCELED if the progress callback cancels the wait. */
+static ssize_t read_stream(const struct vxc_image_reader *r, void *out, size_t size)
+{
+    struct pollfd stream = {.fd = r->fd, .events = POLLIN};
+    int ready;
+
+    while ((ready = poll(&stream, 1, CANCEL_POLL_MS)) == 0 || (ready < 0 && errno == EINTR)) {
+        if (vxc_image_tell(r->progress, VXC_IMAGE_EXTRACTING, r->offset, 0, NULL) != 0) {
+            errno = ECANCELED;
+            return -1;
+        }
+    }
+    return ready < 0 ? -1 : read(r->fd, out, size);
+}
+
 static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t size)
 {
     ssize_t n;
@@ -26,11 +48,19 @@ static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t siz
     if (r->fd < 0) {
         return (ssize_t)r->input.read(r->input.data, out, size);
     }
-    n = pread(r->fd, out, size, (off_t)r->offset);
+    n = r->is_stream ? read_stream(r, out, size) : pread(r->fd, out, size, (off_t)r->offset);
     if (n > 0) {
         vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
     }
     return n;
+}
+
+static int read_failed(const struct vxc_image_reader *r, struct vxc_error *err)
+{
+    return errno == ECANCELED
+               ? vxc_error_set(err, VXC_ECANCELED, "canceled")
+               : vxc_error_set(err, vxc_error_from_errno(errno), "offset %" PRIu64 ": read: %s",
+                               r->offset, strerror(errno));
 }
 
 /* Reads exactly `size` bytes and moves on. A file that ends before is damage where it ends. */
@@ -45,8 +75,7 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
             continue;
         }
         if (n < 0) {
-            return vxc_error_set(err, vxc_error_from_errno(errno), "offset %" PRIu64 ": read: %s",
-                                 r->offset, strerror(errno));
+            return read_failed(r, err);
         }
         if (n == 0) {
             return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": unexpected end of file",
@@ -102,19 +131,19 @@ static int make_room(struct vxc_image_reader *r, struct vxc_error *err)
                                                : 0;
 }
 
-int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
-                           struct vxc_error *err)
+static int begin(struct vxc_image_reader *reader, struct vxc_error *err)
 {
+    const char *path = reader->path;
+    const int fd = reader->fd;
     struct stat status;
     int rv = 0;
 
-    *reader = (struct vxc_image_reader){.path = path, .fd = fd};
     if (fstat(fd, &status) != 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s", strerror(errno));
-    } else if (!S_ISREG(status.st_mode)) {
+    } else if (!S_ISREG(status.st_mode) && !reader->is_stream) {
         rv = vxc_error_set(err, VXC_EINVAL, "not a regular file");
     } else {
-        reader->file_size = (uint64_t)status.st_size;
+        reader->file_size = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
         rv = read_header(reader, err);
     }
     rv = rv != 0 ? rv : make_room(reader, err);
@@ -145,6 +174,13 @@ int vxc_image_reader_attach(const struct vxc_image_input *input,
     return rv;
 }
 
+int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
+                           struct vxc_error *err)
+{
+    *reader = (struct vxc_image_reader){.path = path, .fd = fd};
+    return begin(reader, err);
+}
+
 int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, struct vxc_error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us up */
@@ -155,6 +191,28 @@ int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, str
     }
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
     return vxc_image_reader_begin(fd, path, reader, err);
+}
+
+int vxc_image_reader_open_input(const char *path, const struct vxc_image_progress *progress,
+                                struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    const bool is_stdin = strcmp(path, "-") == 0;
+    const char *name = is_stdin ? VXC_IMAGE_STDIN_NAME : path;
+    struct stat status;
+    int fd;
+
+    if (!is_stdin && (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode))) {
+        return vxc_image_reader_open(path, reader, err);
+    }
+    fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                  : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* poll() awaits the writer */
+    if (fd < 0) {
+        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", name, strerror(errno));
+    }
+    (void)fcntl(fd, F_SETPIPE_SZ, PIPE_BYTES); /* only for speed */
+    *reader =
+        (struct vxc_image_reader){.path = name, .fd = fd, .is_stream = true, .progress = progress};
+    return begin(reader, err);
 }
 
 void vxc_image_reader_close(struct vxc_image_reader *reader)
@@ -202,6 +260,7 @@ static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t 
     const size_t tail = VXC_IMAGE_SHA256_SIZE + 4;
     uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
     uint8_t more;
+    ssize_t more_size;
     int rv = vxc_image_trailer_decode(bytes, size, at, &r->info, err);
 
     rv = rv != 0 ? rv : hash(r, bytes, size - tail, err);
@@ -215,7 +274,11 @@ static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t 
         return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": SHA-256 checksum mismatch",
                              at + size - tail);
     }
-    if (read_some(r, &more, 1) == 1) {
+    more_size = read_some(r, &more, 1);
+    if (more_size < 0) {
+        return read_failed(r, err);
+    }
+    if (more_size > 0) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "offset %" PRIu64 ": unexpected data after the end of the snapshot",
                              r->offset);

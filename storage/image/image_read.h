@@ -24,8 +24,10 @@ struct vxc_image_input {
 struct vxc_image_reader {
     const char *path; /* borrowed; for messages */
     int fd;           /* owned */
-    uint64_t file_size;
-    uint64_t offset;              /* of what is read next */
+    bool is_stream;
+    const struct vxc_image_progress *progress; /* borrowed; can cancel the wait for a stream */
+    uint64_t file_size;                        /* 0 = unknown */
+    uint64_t offset;                           /* of what is read next */
     int ended;                    /* VXC_ENOTFOUND behind a good trailer, or the first failure */
     struct vxc_image_info info;   /* trailer fields count up and are final at the end */
     EVP_MD_CTX *sha;              /* NULL if the start of the file was not read */
@@ -36,6 +38,9 @@ struct vxc_image_reader {
 
 /* Opens and checks the header. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
 int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, struct vxc_error *err);
+/* The same, but also accepts a FIFO, and "-" for standard input. Those are read once, in order. */
+int vxc_image_reader_open_input(const char *path, const struct vxc_image_progress *progress,
+                                struct vxc_image_reader *reader, struct vxc_error *err);
 /* The same for an open descriptor, which the reader owns from now on, also when this fails. */
 int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
                            struct vxc_error *err);

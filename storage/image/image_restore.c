@@ -25,7 +25,7 @@
 #define IDENTITY_FOLDER "restoring" /* where the hook puts `node` */
 
 struct restore {
-    const char *path; /* of the image; borrowed, as are the next ones */
+    struct vxc_image_reader *reader; /* borrowed, as are the next ones */
     const char *folder;
     uint64_t node_id;
     const struct vxc_image_restore_hooks *hooks;
@@ -33,7 +33,6 @@ struct restore {
     int fd; /* of the folder */
     bool made;
     char *state, *log, *vote, *identity; /* paths of its parts */
-    struct vxc_image_reader reader;
     /* of the edited state */
     struct vxc_log_base base;
     struct vxc_buffer configuration;
@@ -62,9 +61,9 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     if (vxc_disk_open_folder(state, true, &fd) != 0) {
         return failed(err, "create directory", state);
     }
-    rv = vxc_image_unpack_state(&r->reader, fd, state, false, r->progress, err);
+    rv = vxc_image_unpack_state(r->reader, fd, state, false, r->progress, err);
     (void)close(fd); /* only read from */
-    return rv != 0 ? rv : vxc_image_check_state(state, &r->reader.info, r->progress, err);
+    return rv != 0 ? rv : vxc_image_check_state(state, &r->reader->info, r->progress, err);
 }
 
 /* What the state says after the edit is where the log begins. */
@@ -97,7 +96,7 @@ static int edit(struct restore *r, const char *state, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    rv = r->hooks->edit(r->hooks->data, store, &r->reader.info, err);
+    rv = r->hooks->edit(r->hooks->data, store, &r->reader->info, err);
     rv = rv != 0 ? rv : note_base(r, vxc_store_meta(store), err);
     if (rv == 0) {
         vxc_store_sync(store);
@@ -235,29 +234,23 @@ static void free_names(struct restore *r)
     vxc_free(r->identity);
 }
 
-int vxc_image_restore(const char *path, const char *folder, uint64_t node_id,
+int vxc_image_restore(struct vxc_image_reader *reader, const char *folder, uint64_t node_id,
                       const struct vxc_image_restore_hooks *hooks,
-                      const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                      struct vxc_error *err)
+                      const struct vxc_image_progress *progress, struct vxc_error *err)
 {
-    struct restore r = {
-        .path = path, .folder = folder, .node_id = node_id, .hooks = hooks, .progress = progress};
-    int rv = vxc_image_reader_open(path, &r.reader, err);
+    struct restore r = {.reader = reader,
+                        .folder = folder,
+                        .node_id = node_id,
+                        .hooks = hooks,
+                        .progress = progress};
+    int rv = name_parts(&r) ? vxc_image_take_folder(folder, &r.fd, &r.made, err)
+                            : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 
-    if (rv != 0) {
-        return rv;
-    }
-    rv = name_parts(&r) ? vxc_image_take_folder(folder, &r.fd, &r.made, err)
-                        : vxc_error_set(err, VXC_ENOMEM, "out of memory");
     if (rv == 0) {
         rv = make_all(&r, err);
         (void)close(r.fd); /* only read from */
     }
     free_names(&r);
-    if (rv == 0 && info != NULL) {
-        *info = r.reader.info;
-    }
     vxc_buffer_free(&r.configuration);
-    vxc_image_reader_close(&r.reader);
     return rv;
 }

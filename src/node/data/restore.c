@@ -14,7 +14,7 @@
 #include "consensus/configuration.h"
 #include "node/data/identity.h"
 #include "node/data/restore_preview.h"
-#include "storage/image/image.h"
+#include "storage/image/image_read.h"
 #include "storage/state/row.h"
 #include "vxc/node.h"
 
@@ -277,13 +277,15 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
     return rv;
 }
 
-int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_restore_report *report,
-                    struct vxc_restored_state *state, struct vxc_error *err)
+int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_image_reader *reader,
+                    struct vxc_restore_report *report, struct vxc_restored_state *state,
+                    struct vxc_error *err)
 {
     struct vxc_restore_options o = vxc_restore_options();
     struct life life = {.node_id = 0};
     const struct vxc_image_restore_hooks hooks = {&life, edit, identify, begin};
     const struct vxc_image_progress progress = {.data = &o, .on_progress = on_progress};
+    struct vxc_image_reader file = {.fd = -1};
     int rv;
 
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
@@ -300,9 +302,14 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_restor
     }
     rv = read_spec(&life, o.initial_cluster, err);
     rv = rv != 0 ? rv : encode_configuration(&life, err);
+    if (rv == 0 && reader == NULL) {
+        reader = &file;
+        rv = vxc_image_reader_open(o.path, &file, err);
+    }
     rv = rv != 0 ? rv
-                 : vxc_image_restore(o.path, o.data, o.node_id, &hooks,
-                                     o.on_progress == NULL ? NULL : &progress, NULL, err);
+                 : vxc_image_restore(reader, o.data, o.node_id, &hooks,
+                                     o.on_progress == NULL ? NULL : &progress, err);
+    vxc_image_reader_close(&file);
     if (rv == 0 && report != NULL) {
         describe(&life, report);
     }
@@ -317,5 +324,5 @@ int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_resto
 {
     struct vxc_restored_state state;
 
-    return vxc_restore_run(options, report, &state, err);
+    return vxc_restore_run(options, NULL, report, &state, err);
 }

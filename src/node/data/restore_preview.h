@@ -18,8 +18,10 @@ struct vxc_restored_state {
     bool has_users;
 };
 
-/* vxc_node_restore(), which also fills in *state. */
-int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_restore_report *report,
-                    struct vxc_restored_state *state, struct vxc_error *err);
+/* vxc_node_restore(), which also fills in *state. Reads options->path unless `reader` (borrowed)
+ * has opened that snapshot. */
+int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_image_reader *reader,
+                    struct vxc_restore_report *report, struct vxc_restored_state *state,
+                    struct vxc_error *err);
 
 #endif

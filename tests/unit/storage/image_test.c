@@ -13,6 +13,7 @@
 #include "base/crc.h"
 #include "lib/environment.h"
 #include "storage/image/image.h"
+#include "storage/image/image_read.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
 
@@ -746,6 +747,17 @@ static void differences_are_counted_per_object(void **state)
 
 /* ---- restore ---- */
 
+static int restore(struct fixture *f, const char *path, const struct vxc_image_restore_hooks *hooks)
+{
+    struct vxc_image_reader reader;
+    int rv;
+
+    assert_int_equal(vxc_image_reader_open(path, &reader, &f->err), 0);
+    rv = vxc_image_restore(&reader, f->target, 8, hooks, NULL, &f->err);
+    vxc_image_reader_close(&reader);
+    return rv;
+}
+
 struct hooks {
     int edit_result;
     int identify_result;
@@ -818,7 +830,7 @@ static void a_restored_folder_holds_state_log_vote_and_node(void **state)
     init(&f, 20);
     fill(f.d.store, 1, 500, 44, 0);
     save(&f, f.image, VXC_IMAGE_LZ4);
-    assert_int_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err), 0);
+    assert_int_equal(restore(&f, f.image, &hooks), 0);
     assert_int_equal(h.seen_index, 44);
     assert_int_equal(files_in(f.target), 4);
     (void)snprintf(path, sizeof path, "%s/state", f.target);
@@ -831,8 +843,7 @@ static void a_restored_folder_holds_state_log_vote_and_node(void **state)
     check_restored_vote(path);
     (void)snprintf(path, sizeof path, "%s/node", f.target);
     assert_true(exists(path));
-    assert_int_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err),
-                     VXC_EEXISTS);
+    assert_int_equal(restore(&f, f.image, &hooks), VXC_EEXISTS);
     deinit(&f);
 }
 
@@ -848,21 +859,18 @@ static void a_failed_restore_leaves_the_folder_as_it_was(void **state)
     init(&f, 21);
     fill(f.d.store, 1, 500, 44, 0);
     save(&f, f.image, VXC_IMAGE_LZ4);
-    assert_int_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err),
-                     VXC_ECORRUPT);
+    assert_int_equal(restore(&f, f.image, &hooks), VXC_ECORRUPT);
     assert_false(exists(f.target));
     h = (struct hooks){.identify_result = VXC_ENOSPC};
     assert_int_equal(mkdir(f.target, 0700), 0);
-    assert_int_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err),
-                     VXC_ENOSPC);
+    assert_int_equal(restore(&f, f.image, &hooks), VXC_ENOSPC);
     assert_int_equal(files_in(f.target), 0);
     h = (struct hooks){0};
     size = read_file(f.image, &bytes);
     write_file(f.other, bytes, size - 1);
-    assert_int_equal(vxc_image_restore(f.other, f.target, 8, &hooks, NULL, &f.info, &f.err),
-                     VXC_ECORRUPT);
+    assert_int_equal(restore(&f, f.other, &hooks), VXC_ECORRUPT);
     assert_int_equal(files_in(f.target), 0);
-    assert_int_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err), 0);
+    assert_int_equal(restore(&f, f.image, &hooks), 0);
     free(bytes);
     deinit(&f);
 }
@@ -883,8 +891,7 @@ static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
     assert_int_equal(mkdir(f.target, 0700), 0);
     for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
         limit_file_size(limits[i]);
-        assert_int_not_equal(vxc_image_restore(f.image, f.target, 8, &hooks, NULL, &f.info, &f.err),
-                             0);
+        assert_int_not_equal(restore(&f, f.image, &hooks), 0);
         assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err) == 0, i > 1);
         limit_file_size(RLIM_INFINITY);
         if (i > 1) { /* the small state alone did fit */

@@ -52,7 +52,6 @@ static int run_verify(struct vxc_cli *cli)
     }
     rv = vxc_image_verify(input.path, NULL, &bar.hooks, &info, &err);
     vxc_progress_end(&bar);
-    vxc_snapshot_name_input(&input, &err);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err)
                         : vxc_snapshot_show(cli, vxc_snapshot_describe(&info, input.name));
 }
@@ -72,7 +71,6 @@ static int run_inspect(struct vxc_cli *cli)
     }
     rv = vxc_image_view_open(input.path, NULL, &bar.hooks, &view, &err);
     vxc_progress_end(&bar);
-    vxc_snapshot_name_input(&input, &err);
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
@@ -103,7 +101,6 @@ static int run_extract(struct vxc_cli *cli)
     }
     rv = vxc_image_extract(input.path, cli->argv[1], &bar.hooks, &info, &err);
     vxc_progress_end(&bar);
-    vxc_snapshot_name_input(&input, &err);
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
@@ -180,8 +177,6 @@ static int run_diff(struct vxc_cli *cli)
     }
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
-    vxc_snapshot_name_input(&inputs[0], &err);
-    vxc_snapshot_name_input(&inputs[1], &err);
     if (rv == VXC_OK) {
         if (memcmp(before.info.cluster_id, after.info.cluster_id, 16) != 0) {
             vxc_cli_say(cli, "the two snapshots are from different clusters");
@@ -211,7 +206,6 @@ int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc
     rv = vxc_image_view_open(input.path, NULL, &bar.hooks, view, &err);
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
-    vxc_snapshot_name_input(&input, &err);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : 0;
 }
 

@@ -17,16 +17,12 @@ int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc
 /* ---- which file (snapshot_input.c) ---- */
 
 struct vxc_snapshot_input {
-    const char *path; /* to be opened */
-    const char *name; /* for people */
-    char own[32];     /* private */
+    const char *path; /* for vxc_image_reader_open_input(); a stream can be read only once */
+    const char *name; /* for messages */
 };
 
-/* The file of this argument; "-" is what comes from standard input. 0, or an exit status after a
- * message. Good until the end of the run. */
+/* Checks the argument. Returns 0, or an exit status after a message. */
 int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input);
-/* Replaces the path of a temporary copy in a message with the name of the input. */
-void vxc_snapshot_name_input(const struct vxc_snapshot_input *input, struct vxc_error *err);
 
 /* ---- what a file says (snapshot_show.c) ---- */
 

@@ -5,6 +5,7 @@
 #include "fsm/format.h"
 #include "node/data/restore_preview.h"
 #include "storage/disk/capacity.h"
+#include "storage/image/image_read.h"
 #include "storage/image/owner.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/snapshot/restore_target.h"
@@ -241,24 +242,22 @@ static int fail(struct restore *r, int code)
 
 /* A member runs without initial-cluster once its cluster exists. Restoring each member from such a
  * configuration would create one single-node cluster per member. */
-static int check_members(const struct restore *r)
+static int check_members(const struct restore *r, const struct vxc_image_info *info)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_configuration saved;
-    struct vxc_image_info info;
-    struct vxc_error err = {0};
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
 
     if (t->members != NULL || t->discover != NULL ||
-        vxc_image_glance(r->input.path, &info, &err) != 0 || /* the restore reports damage */
-        vxc_configuration_decode(vxc_slice(info.configuration, info.configuration_size), &saved) !=
-            0 ||
+        vxc_configuration_decode(vxc_slice(info->configuration, info->configuration_size),
+                                 &saved) != 0 ||
         saved.count <= 1) {
         return 0;
     }
     if (vxc_cli_has(r->cli, VXC_OPTION_CONFIG) &&
         (t->secret_file != NULL || t->node_id != 1 ||
-         (t->cluster_id != NULL && strcasecmp(t->cluster_id, id_text(info.cluster_id, id)) == 0))) {
+         (t->cluster_id != NULL &&
+          strcasecmp(t->cluster_id, id_text(info->cluster_id, id)) == 0))) {
         return vxc_cli_fail(
             r->cli, VXC_EXIT_USAGE,
             "the snapshot has %" PRIu32
@@ -299,25 +298,28 @@ static int dry_run(struct restore *r)
     int rv = vxc_image_verify(r->input.path, NULL, &r->bar.hooks, &info, &r->err);
 
     vxc_progress_end(&r->bar);
-    vxc_snapshot_name_input(&r->input, &r->err);
     rv = rv != 0 ? rv : vxc_restore_preview(&r->options, &info, cluster_id, &r->err);
-    if (rv == 0) {
-        show_plan(r, &info, cluster_id);
-        rv = vxc_image_check_target(r->target.data, &r->err);
-        rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
+    if (rv != 0) {
+        return fail(r, rv);
     }
+    rv = check_members(r, &info);
+    if (rv != 0) {
+        return rv;
+    }
+    show_plan(r, &info, cluster_id);
+    rv = vxc_image_check_target(r->target.data, &r->err);
+    rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
     return rv != 0 ? fail(r, rv) : 0;
 }
 
-static int restore(struct restore *r)
+static int restore_from(struct restore *r, struct vxc_image_reader *reader)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_restore_report report;
     struct vxc_restored_state state;
-    int rv = vxc_restore_run(&r->options, &report, &state, &r->err);
+    int rv = vxc_restore_run(&r->options, reader, &report, &state, &r->err);
 
     vxc_progress_end(&r->bar);
-    vxc_snapshot_name_input(&r->input, &r->err);
     if (rv != VXC_OK) {
         return fail(r, rv);
     }
@@ -334,13 +336,32 @@ static int restore(struct restore *r)
     return 0;
 }
 
+static int restore(struct restore *r)
+{
+    struct vxc_image_reader reader;
+    int rv = vxc_image_reader_open_input(r->input.path, &r->bar.hooks, &reader, &r->err);
+
+    vxc_bar_clear(&r->bar.bar);
+    if (rv != 0) {
+        vxc_progress_end(&r->bar);
+        return fail(r, rv);
+    }
+    rv = check_members(r, &reader.info);
+    if (rv == 0) {
+        rv = restore_from(r, &reader);
+    } else {
+        vxc_progress_end(&r->bar);
+    }
+    vxc_image_reader_close(&reader);
+    return rv;
+}
+
 int vxc_run_snapshot_restore(struct vxc_cli *cli)
 {
     struct restore r = {.cli = cli, .options = vxc_restore_options()};
     int rv = vxc_restore_target_read(cli, &r.target);
 
     rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &r.input);
-    rv = rv != 0 ? rv : check_members(&r);
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &r.bar);
     if (rv == 0) {
         r.options.path = r.input.path;

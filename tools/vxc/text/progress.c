@@ -51,7 +51,7 @@ static void draw(struct vxc_progress_bar *bar, uint64_t done, uint64_t total)
     static const char *const steps[] = {"starting",  "writing",  "checking",
                                         "unpacking", "scanning", "fetching"};
     const double seconds = (double)(now_ns() - bar->began_ns) / 1e9;
-    const double part = total == 0 ? 1 : (double)done / (double)total;
+    const double part = total == 0 ? 0 : (double)done / (double)total; /* 0 = unknown */
     char left[32] = "";
     char text[64];
 
