@@ -1,6 +1,8 @@
 /* Reading image files as a whole: looking, checking, unpacking. */
 #include "storage/image/image.h"
 
+#include "base/limits.h"
+#include "base/order.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/page_cache.h"
 #include "storage/image/image_folder.h"
@@ -24,6 +26,10 @@
 
 enum { GIVE_WAY_BYTES = 256 * 1024 }; /* are checked in about 200 us */
 
+/* Of a scratch file, these are usually discarded before the kernel writes them back. If it wrote
+ * more at once, that could stall the Raft log of a node on the same disk. */
+#define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
+
 static int failed(struct vxc_error *err, const char *doing, const char *path)
 {
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
@@ -42,13 +48,16 @@ static void give_way(uint64_t before, uint64_t after)
     }
 }
 
-/* Reads on to the end; what comes is written to `out` when that is a descriptor. */
+/* Reads on to the end; what comes is written to `out` when that is a descriptor. Its first
+ * `dirty_bytes_max` bytes are not written back, as far as there is spare memory. */
 static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
-                    const struct vxc_image_progress *progress, struct vxc_error *err)
+                    uint64_t dirty_bytes_max, const struct vxc_image_progress *progress,
+                    struct vxc_error *err)
 {
     const enum vxc_image_step step = out >= 0 ? VXC_IMAGE_EXTRACTING : VXC_IMAGE_CHECKING;
     const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
-    struct vxc_disk_trickle trickle = {0};
+    const uint64_t dirty_bytes = vxc_min_u64(dirty_bytes_max, spare_bytes);
+    struct vxc_disk_trickle trickle = {.step_at = dirty_bytes, .begun = dirty_bytes};
     uint64_t written = 0;
     struct vxc_slice raw;
     int rv;
@@ -78,7 +87,7 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
 static int inspect(struct vxc_image_reader *reader, const struct vxc_image_progress *progress,
                    struct vxc_image_info *info, struct vxc_error *err)
 {
-    const int rv = read_all(reader, -1, NULL, progress, err);
+    const int rv = read_all(reader, -1, NULL, 0, progress, err);
 
     if (rv == 0) {
         *info = reader->info;
@@ -133,7 +142,7 @@ int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const ch
     if (fd < 0) {
         return failed(err, "create data.mdb", path);
     }
-    rv = read_all(reader, fd, path, progress, err);
+    rv = read_all(reader, fd, path, 0, progress, err);
     if (rv == 0 && fsync(fd) != 0) {
         rv = failed(err, "flush data.mdb", path);
     }
@@ -357,7 +366,7 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
     if (rv != 0) {
         return rv;
     }
-    rv = read_all(&reader, scratch->fd, scratch->parent, progress, err);
+    rv = read_all(&reader, scratch->fd, scratch->parent, SCRATCH_DIRTY_BYTES_MAX, progress, err);
     if (rv == VXC_ENOSPC && err != NULL) {
         (void)vxc_error_prefix(err, "not enough space in TMPDIR to unpack the state");
     }

@@ -280,6 +280,35 @@ static void a_hundred_thousand_rows_go_through_an_image(void **state)
     deinit(&f);
 }
 
+static _Atomic unsigned write_backs;
+
+/* Replaces the C library's. The final flush of a file does the same work. */
+int sync_file_range(int fd, off64_t offset, off64_t count, unsigned flags)
+{
+    (void)fd;
+    (void)offset;
+    (void)count;
+    (void)flags;
+    write_backs++;
+    return 0;
+}
+
+static void a_verification_does_not_write_its_scratch_file_back(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f, 61);
+    fill(f.d.store, 9, 20000, 44, 0);
+    save(&f, f.image, VXC_IMAGE_LZ4);
+    write_backs = 0;
+    assert_int_equal(vxc_image_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
+    assert_int_equal(write_backs, 0);
+    assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err), 0);
+    assert_true(write_backs > 0);
+    deinit(&f);
+}
+
 /* ---- while writes go on ---- */
 
 struct saver {
@@ -924,6 +953,7 @@ int main(void)
         cmocka_unit_test(an_image_holds_the_state_with_zlib),
         cmocka_unit_test(an_empty_state_has_an_image),
         cmocka_unit_test(a_hundred_thousand_rows_go_through_an_image),
+        cmocka_unit_test(a_verification_does_not_write_its_scratch_file_back),
         cmocka_unit_test(an_image_taken_while_writes_go_on_is_of_one_commit),
         cmocka_unit_test(every_cut_is_damage_at_the_place_of_the_cut),
         cmocka_unit_test(a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut),
