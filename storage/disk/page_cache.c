@@ -187,6 +187,11 @@ static uint8_t current_step(const struct vxc_cache_window *w)
     return name_of(step_at(w, w->used_bytes));
 }
 
+static void set_page(struct vxc_cache_window *w, size_t page, uint8_t state)
+{
+    w->pages[page] = state;
+}
+
 static void add_page(struct vxc_cache_window *w, size_t page, uint8_t state)
 {
     if (w->spare_pages > 0) {
@@ -199,9 +204,9 @@ static void add_page(struct vxc_cache_window *w, size_t page, uint8_t state)
 void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, size_t size,
                                enum vxc_cache_need need)
 {
-    if (w->pages == NULL ||
-        find_uncached(w, pages_of(w, address, size),
-                      need == VXC_CACHE_WILL_USE ? AWAITED : current_step(w), add_page) > 0) {
+    if (w->pages == NULL || find_uncached(w, pages_of(w, address, size),
+                                          need == VXC_CACHE_MAY_USE ? current_step(w) : AWAITED,
+                                          need == VXC_CACHE_USE_ONCE ? set_page : add_page) > 0) {
         vxc_prefetch(address, size);
     }
 }

@@ -54,6 +54,7 @@ void vxc_cache_window_close(struct vxc_cache_window *window);
 enum vxc_cache_need {
     VXC_CACHE_MAY_USE,  /* the pages leave the window even if they are not used */
     VXC_CACHE_WILL_USE, /* they stay until they are */
+    VXC_CACHE_USE_ONCE, /* the same, but they are then dropped even if there is spare memory */
 };
 
 /* vxc_prefetch(), and adds the pages that it reads. */

@@ -512,13 +512,16 @@ static uint64_t number_of(const struct walk *w, const uint8_t *page)
     return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
 
-/* For pages outside a sweep. */
+/* For pages outside a sweep. Each that stays cached splits a later request in two, which a copy
+ * would pay for in both of its passes. */
 static void read_pages(struct walk *w, uint64_t first, uint64_t count)
 {
     const size_t size = (size_t)(count * w->meta->page_size);
+    const enum vxc_cache_need need =
+        w->visitor->copy != NULL ? VXC_CACHE_USE_ONCE : VXC_CACHE_WILL_USE;
 
     if (count > 1 || !w->file.window.fits) { /* otherwise a page fault reads ahead */
-        vxc_cache_window_prefetch(&w->file.window, page_at(w, first), size, VXC_CACHE_WILL_USE);
+        vxc_cache_window_prefetch(&w->file.window, page_at(w, first), size, need);
         vxc_cache_window_use(&w->file.window, page_at(w, first), size);
     }
 }

@@ -384,6 +384,33 @@ static void a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read(vo
     expect_cache_as_before(scan_offline);
 }
 
+static void a_page_that_is_used_once_takes_no_spare_memory(void **state)
+{
+    struct vxc_cache_window window;
+
+    (void)state;
+    fill(1);
+    evict();
+    const size_t size = f.pages * f.page_size;
+    const uint64_t before = cached_bytes();
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+    uint8_t *map = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
+    const volatile uint8_t *page = map + f.pages / 2 * f.page_size;
+
+    assert_int_equal(madvise(map, size, MADV_RANDOM), 0);
+    for (int once = 1; once >= 0; once--) {
+        vxc_cache_window_open(&window, (struct vxc_mapped_file){fd, map, size},
+                              (struct vxc_page_cache){.spare_bytes = size - 1});
+        vxc_cache_window_prefetch(&window, map + f.pages / 2 * f.page_size, f.page_size,
+                                  once ? VXC_CACHE_USE_ONCE : VXC_CACHE_WILL_USE);
+        (void)*page;
+        vxc_cache_window_close(&window);
+        assert_int_equal(cached_bytes(), before + (once ? 0 : f.page_size));
+    }
+    assert_int_equal(munmap(map, size), 0);
+    assert_int_equal(close(fd), 0);
+}
+
 static void a_verification_fills_the_spare_memory(void **state)
 {
     (void)state;
@@ -470,6 +497,7 @@ int main(void)
         CASE(a_snapshot_needs_at_most_twice_the_requests_of_a_start),
         CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
         CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
+        CASE(a_page_that_is_used_once_takes_no_spare_memory),
         CASE(a_verification_fills_the_spare_memory),
         CASE(reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps),
         CASE(only_the_current_version_of_rewritten_rows_stays_cached),
