@@ -13,7 +13,7 @@ target_link_libraries(floor_probe PRIVATE Threads::Threads)
 # Puts at a fixed rate.
 add_executable(paced_load paced_load.c)
 target_link_libraries(paced_load PRIVATE vxc_client)
-# The clients of the sections availability, recovery and large_state.
+# The clients of the sections availability, recovery, large_state and backup.
 add_executable(vxc_tenant vxc_tenant.c tenant.c)
 target_link_libraries(vxc_tenant PRIVATE vxc_client)
 add_subdirectory(peers)

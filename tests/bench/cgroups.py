@@ -1,6 +1,7 @@
 """Control groups for the processes of a benchmark, with cgroup v1 or v2. Needs root."""
 import contextlib
 import os
+import re
 from pathlib import Path
 
 from programs import BenchError, until
@@ -67,6 +68,12 @@ class Container:
 
     def limit_reads(self, iops: int) -> None:
         limit_io(self._io, self._disk, "read", "iops", iops)
+
+    def read_requests(self) -> int:
+        """Sent to the disk so far. With cgroup v1, only those since limit_reads() count."""
+        text = (self._io / ("blkio.throttle.io_serviced" if IS_V1 else "io.stat")).read_text()
+        found = re.search(r"^%s (?:Read |.*rios=)(\d+)" % self._disk, text, re.M)
+        return int(found.group(1)) if found else 0
 
     def evict(self) -> None:
         """Empties its page cache, including mapped pages. With cgroup v2, this needs Linux 5.19."""

@@ -1,4 +1,4 @@
-"""etcd and etcdctl, built from their Go modules in the version that peers/etcd/go.mod names.
+"""etcd, etcdctl and etcdutl, built from their Go modules in the version that peers/etcd/go.mod names.
 
 They stay in build/bench/etcd-VERSION, so each version is built once.
 """
@@ -11,7 +11,8 @@ from typing import Any
 from programs import BenchError
 
 MODULE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "peers/etcd")
-PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3"}
+PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3",
+            "etcdutl": "go.etcd.io/etcd/etcdutl/v3"}
 NEEDS = "the build needs Go 1.21 or newer and a module proxy (go env GOPROXY)"
 BUILD_SECONDS = 1800
 
@@ -26,19 +27,20 @@ def version() -> str:
 
 
 def folder(ctx) -> str:
-    """Where both programs are; builds them when they are not there."""
+    """Where the programs are; builds them when they are not there."""
     built = os.path.join(ctx.folder, "etcd-" + version())
-    if not os.path.exists(built):
+    if not all(os.path.exists(os.path.join(built, name)) for name in PACKAGES):
         ctx.step("building etcd %s" % version())
         part = os.path.join(ctx.work, "etcd-programs")
         for name, package in PACKAGES.items():
             _build(package, os.path.join(part, name))
+        shutil.rmtree(built, ignore_errors=True)
         os.rename(part, built)
     return built
 
 
 def build_tenant(ctx: Any) -> None:
-    """Our client for the availability section, beside the two programs. Go rebuilds it only if it has changed."""
+    """Our client for the availability section, beside those programs. Go rebuilds it only if it has changed."""
     _build("./tenant", os.path.join(ctx.etcd, "tenant"))
 
 

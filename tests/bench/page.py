@@ -14,7 +14,8 @@ from pathlib import Path
 import pictures
 from figures import count, digits, table
 from published import Data
-from sections import availability, capacity, cluster, large_state, recovery, scale, sites, traffic, vertx, web_sessions
+from sections import (availability, backup, capacity, cluster, large_state, recovery, scale, sites, traffic, vertx,
+                      web_sessions)
 
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
@@ -24,7 +25,7 @@ RESTARTED = {"ours, drainMs": "vertx-cluster, `drainMs` 500", **TRAFFIC, traffic
 PAGE = "reference/performance.md"
 SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "traffic", "growth", "scale",
            "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable",
-           "availability", "recovery", "large_state", "web_sessions"]
+           "availability", "recovery", "large_state", "web_sessions", "backup"]
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -99,6 +100,7 @@ TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "
           "availability": lambda data: availability.render(data["availability"]),
           "recovery": lambda data: recovery.render(data["recovery"]),
           "large_state": lambda data: large_state.render(data["large_state"]),
+          "backup": lambda data: backup.table(data["backup"]),
           "capacity": lambda data: capacity.put_table(data["capacity"]),
           "restarts": lambda data: traffic.restart_table(data["traffic"], RESTARTED),
           "web_sessions": lambda data: web_sessions.table(data["web_sessions"]),

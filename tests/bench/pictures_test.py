@@ -69,6 +69,7 @@ def _raw_results() -> dict[str, dict]:
                      for kind in ["formed", "loaded", "killed", vertx.C_PUT, *vertx.LOADS]}
     outcomes = {"total": 2, "failures": {"lost": 1}, "p99_ms": 1.0, "max_ms": 1.0}
     restart: dict = {"restarts": 3, "seconds": 1.0, **dict.fromkeys(["send", "request", "publish", "web"], outcomes)}
+    timed: dict = dict.fromkeys(["floor_s", "save_s", "loaded_save_s", "restore_s"], [1.0])
     limited = dict.fromkeys(["file_mib", "ratio", "seconds", "kib", "elections", "doubts", "gets", "puts", "rate",
                              "get_wait_s", "put_wait_s", "sender_mb", "receiver_mb", "again_percent"], 1)
     return {
@@ -97,6 +98,7 @@ def _raw_results() -> dict[str, dict]:
         "readiness": {"fresh_s": [1.0], "stopped_s": [1.0], "killed_s": [1.0]},
         "snapshot": {"before": [run], "during": [run], "state_bytes": 1, "file_bytes": 1, "image_bytes": 1,
                      "save_s": [1.0]},
+        "backup": dict.fromkeys(["ours", "etcd"], defaultdict(lambda: 2.0, timed)),
         "cluster": {"versions": {"etcd": "1", "ZooKeeper": "1"}, "new_log": [run],
                     "rows": [{"op": op, "connections": connections, "pipeline": pipeline,
                               "runs": dict.fromkeys(page.SYSTEMS, [run])}

@@ -18,15 +18,18 @@ def check(ctx: Any, names: list[str]) -> None:
         programs += ["test-programs/switch", "test-programs/vxc_tenant"]
     if "availability" in names and "zookeeper" in ctx.peers:
         programs.append("test-programs/zookeeper_tenant")
-    if "large_state" in names:
+    if {"large_state", "backup"} & set(names):
         programs.append("test-programs/vxc_tenant")
     for name in programs:
         ctx.program(name)
-    for name in ("sites", "idle", "availability", "recovery", "large_state"):
+    for name in ("sites", "idle", "availability", "recovery", "large_state", "backup"):
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
     if {"vertx", "traffic", "web_sessions", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
+    for tool in ("mdb_copy", "mdb_dump", "lz4") if "backup" in names else ():
+        if shutil.which(tool) is None:
+            raise BenchError("%s is not installed: install the package group bench in tools/lib/packages.sh" % tool)
     if "static" in names:
         static.directory(ctx)
     if "portable" in names:

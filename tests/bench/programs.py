@@ -13,6 +13,7 @@ import socket
 import subprocess
 import time
 from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -288,20 +289,33 @@ class Vxcd:
 
 
 class Etcd:
-    """One etcd, for the one-shot command alone."""
+    """One etcd."""
 
-    def __init__(self, ctx, name):
-        self.programs, self.data = ctx.etcd, os.path.join(ctx.work, name)
+    def __init__(self, ctx: Any, name: str, options: Sequence[str] = ()) -> None:
+        self.ctx, self.programs, self.data = ctx, ctx.etcd, os.path.join(ctx.work, name)
         port, peer = free_ports(2)
         url, peer_url = "http://127.0.0.1:%d" % port, "http://127.0.0.1:%d" % peer
         self.endpoint = "127.0.0.1:%d" % port
-        self.process = spawn(
-            [os.path.join(self.programs, "etcd"), "--data-dir", self.data,
-             "--listen-client-urls", url, "--advertise-client-urls", url,
-             "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
-             "--initial-cluster", "default=" + peer_url],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until(self.answers, 30, "etcd to start")
+        self.prefix: Sequence[str] = ()
+        self.options = ["--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peer_url,
+                        "--initial-advertise-peer-urls", peer_url, "--initial-cluster", "default=" + peer_url, *options]
+        self.start()
+
+    def start(self) -> None:
+        self.process = spawn([*self.prefix, os.path.join(self.programs, "etcd"), "--data-dir", self.data,
+                              *self.options], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        until(self.answers, 180, "etcd to start")
+
+    @property
+    def pid(self) -> int:
+        return self.process.pid
+
+    def cpu_seconds(self) -> float:
+        return cpu_seconds(self.pid)
+
+    def has_background_work(self) -> bool:
+        """It reports none; that shows only as CPU time."""
+        return False
 
     def command(self, *arguments):
         return [os.path.join(self.programs, "etcdctl"), "--endpoints", self.endpoint, *arguments]
@@ -310,7 +324,10 @@ class Etcd:
         return subprocess.run(self.command("put", "k", "v"), stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode == 0
 
-    def remove(self):
+    def stop(self) -> None:
         self.process.terminate()
         self.process.wait(timeout=60)
+
+    def remove(self):
+        self.stop()
         shutil.rmtree(self.data, ignore_errors=True)

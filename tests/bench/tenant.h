@@ -1,5 +1,5 @@
-/* The clients of the sections availability, recovery and large_state. tenant.c is linked with one
- * system's implementation of the functions below; peers/etcd/tenant is the same program for etcd.
+/* The clients of the sections availability, recovery, large_state and backup. tenant.c is linked
+ * with one system's implementation of the functions below; peers/etcd/tenant is etcd's version.
  *
  *   PROGRAM HOST:PORT,… NAME MODE SESSIONS RATE SIZE KEYS TTL_SECONDS
  *

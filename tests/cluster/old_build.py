@@ -47,7 +47,7 @@ def libraft(tree: Path) -> tuple[str, str]:
     return archive, include
 
 
-def build(source: Path, target: Path) -> None:
+def build(source: Path, target: Path, optimized: bool) -> None:
     tree = target.with_suffix(".build")
     shutil.rmtree(tree, ignore_errors=True)
     archive, include = libraft(tree / "libraft")
@@ -58,8 +58,9 @@ def build(source: Path, target: Path) -> None:
     # -w: a newer compiler must not trip the release's -Werror. The ceiling keeps the release from deriving its
     # version from the enclosing checkout.
     run("cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
-        "-DCMAKE_C_FLAGS=-O0 -DNDEBUG -w -I" + shlex.quote(include), "-DRAFT_ARCHIVE=" + archive,
-        "-DVXC_TESTS=OFF", *downloads, *launcher, GIT_CEILING_DIRECTORIES=str(source.parent))
+        "-DCMAKE_C_FLAGS=%s -DNDEBUG -w -I%s" % ("-O2" if optimized else "-O0", shlex.quote(include)),
+        "-DRAFT_ARCHIVE=" + archive, "-DVXC_TESTS=OFF", *downloads, *launcher,
+        GIT_CEILING_DIRECTORIES=str(source.parent))
     run("cmake", "--build", tree, "-j", str(os.cpu_count() or 2), "--target", *PROGRAMS)
     staging = tree / "staging"
     staging.mkdir()
@@ -69,14 +70,14 @@ def build(source: Path, target: Path) -> None:
     shutil.rmtree(tree)
 
 
-def programs(commit: str) -> str:
+def programs(commit: str, optimized: bool = False) -> str:
     """Returns the directory that holds the programs of a release, and builds them on first use."""
     source = Path(run(LIB / "release_source", commit).strip())
-    target = source.with_name("programs")
+    target = source.with_name("optimized" if optimized else "programs")
     with open(target.with_suffix(".lock"), "ab") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not target.is_dir():
-            build(source, target)
+            build(source, target, optimized)
     return str(target)
 
 

@@ -57,7 +57,7 @@ linters='ruff==0.17.8 mypy==2.5.0'
 packages_coverage='gcovr'
 
 # The peers and tools of tests/bench/run. It builds etcd and obtains Valkey itself, because Debian's are too old.
-packages_bench="golang-go zookeeper default-jre-headless
+packages_bench="golang-go lmdb-utils lz4 zookeeper default-jre-headless
     libzookeeper-mt-dev libnghttp2-dev linux-perf iproute2 mount e2fsprogs util-linux python3 $packages_java"
 
 # install_packages GROUP…: installs the missing packages of the groups. On a system without apt, it names them and

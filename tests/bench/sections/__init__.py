@@ -11,14 +11,14 @@ A section that appears in docs/reference/performance.md also has
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, profile,
                cluster, slow_backup, failover, crowd, capacity, catch_up, sites, idle, vertx, traffic, watched, growth,
-               static, portable, availability, recovery, large_state, web_sessions)
+               static, portable, availability, recovery, large_state, web_sessions, backup)
 
 BY_NODES = {
     1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, profile],
     3: [cluster, slow_backup, failover, crowd, capacity, catch_up, sites, idle],
 }
 # These need a Maven build, the static programs or control groups, so they run only with --only or --all.
-APART = [vertx, traffic, web_sessions, growth, static, portable, availability, recovery, large_state]
+APART = [vertx, traffic, web_sessions, growth, static, portable, availability, recovery, large_state, backup]
 ALL = [section for chosen in BY_NODES.values() for section in chosen] + APART
 ROWS = [*availability.ROWS, *recovery.ROWS, *large_state.ROWS]  # for --rows
 PEERS = ["valkey", "etcd", "zookeeper", "hazelcast", "infinispan"]
