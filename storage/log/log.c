@@ -462,7 +462,10 @@ uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index)
     if (run != NULL) {
         return run->term;
     }
-    return index == log->base.index ? log->base.term : 0;
+    if (index == log->base.index) {
+        return log->base.term;
+    }
+    return log->read_only && index + 1 == log->first_index ? log->preceding_term : 0;
 }
 
 uint16_t vxc_log_type(const struct vxc_log *log, uint64_t index)

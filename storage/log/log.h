@@ -87,7 +87,8 @@ uint64_t vxc_log_last_index(const struct vxc_log *log); /* appended, perhaps not
 uint64_t vxc_log_durable_index(const struct vxc_log *log);
 const struct vxc_log_base *vxc_log_base(const struct vxc_log *log);
 
-/* Term of an entry, or of the base; 0 when the log no longer knows. O(1) or O(log n), no I/O. */
+/* Term of an entry, or of the base; 0 when the log no longer knows. O(1) or O(log n), no I/O.
+ * A read-only log also knows the term of the entry before its first. */
 uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index);
 /* Type of an entry without I/O, 0 when not held (the engine is restarted from terms and types). */
 uint16_t vxc_log_type(const struct vxc_log *log, uint64_t index);

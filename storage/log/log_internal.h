@@ -148,6 +148,7 @@ struct vxc_log {
     struct compaction_job compaction;
     /* what the log holds */
     uint64_t first_index;
+    uint64_t preceding_term; /* of entry first_index - 1 when the log was opened; 0 = unknown */
     uint64_t last_index, last_term;
     uint32_t last_chain;
     uint64_t durable_index;

@@ -314,6 +314,7 @@ static void begin_at(struct scan *s, const struct log_segment *segment)
     struct vxc_log *log = s->log;
 
     log->first_index = segment->first_index;
+    log->preceding_term = segment->header.prev_term;
     log->last_index = segment->first_index - 1;
     log->last_term = segment->header.prev_term;
     log->last_chain = segment->header.prev_chain;
@@ -345,6 +346,7 @@ static void apply_truncation(struct vxc_log *log, const struct vxc_log_unit_head
     log_segment_truncate(log, h->first_index, h->prev_chain);
     if (h->first_index < log->first_index) {
         log->first_index = h->first_index;
+        log->preceding_term = h->prev_term;
     }
     log->last_index = h->first_index - 1;
     log->last_term = h->prev_term;
