@@ -4,6 +4,7 @@
 vxc_layer(fsm
     SOURCES catch_up.c command.c deadline.c describe.c dump.c expired.c fsm.c horizon.c intended.c json.c limit.c
         mark.c member.c meta.c prefetch.c reclaim.c restore.c settle.c site.c state.c state_sync.c task.c usage.c user.c
+        replay.c
         objects/counter.c objects/element.c objects/ephemeral.c objects/fencing.c
         objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c
         objects/marked_names.c objects/multimap.c objects/namespace.c objects/namespace_cleanup.c

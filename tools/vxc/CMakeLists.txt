@@ -24,6 +24,7 @@ vxc_layer(cli
         site/site_status.c site/switchover.c site/topology.c
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
+        snapshot/snapshot_replay.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
         status/census.c status/census_poll.c status/findings.c status/status.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c

@@ -126,6 +126,10 @@ enum vxc_exit {
     X(WITHOUT_MAJORITY, "without-majority", 0, NULL, false,                                        \
       "proceed without a majority of the site's members; use it only if the others are stopped")   \
     X(AFTER, "after", 0, "INDEX", false, "start after this log index")                             \
+    X(UNTIL, "until", 0, "INDEX|TIME", false,                                                      \
+      "stop after this log index, or at a time such as 2030-01-31T02:40:00Z")                      \
+    X(BEFORE, "before", 0, "INDEX[.POSITION]", false,                                              \
+      "stop before this log entry, or before the command at this position in it")                  \
     X(SITE, "site", 0, "SITE", false,                                                              \
       "site of the new member; default for a voter: the active site")                              \
     X(INITIAL_CLUSTER, "initial-cluster", 0, "LIST", false,                                        \

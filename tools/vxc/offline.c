@@ -107,16 +107,6 @@ static int verify_state(struct offline *o)
     return rv;
 }
 
-static int open_store(struct offline *o)
-{
-    const struct vxc_store_options options = {.read_only = true,
-                                              .env = vxc_inspection_env(o->view)};
-    char path[PATH_MAX];
-
-    (void)snprintf(path, sizeof path, "%s/state", o->data);
-    return vxc_store_open(path, &options, &o->store, &o->err);
-}
-
 /* An installation replaces the state before the log, whose entries may contradict the new state. */
 static int check_no_installation(struct offline *o)
 {
@@ -140,7 +130,7 @@ static int open_state(struct offline *o)
     if (rv == VXC_ENOTFOUND) {
         rv = open_nothing(o);
     } else if (rv == VXC_OK) {
-        rv = open_store(o);
+        rv = vxc_state_view_open_store(o->data, o->view, &o->store, &o->err);
     }
     if (rv == VXC_OK && vxc_table_create(o->store, VXC_CLEAN_BYTES_USUAL, &o->table) != VXC_OK) {
         rv = vxc_error_set(&o->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));

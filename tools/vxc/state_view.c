@@ -118,6 +118,16 @@ int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct v
     return 0;
 }
 
+int vxc_state_view_open_store(const char *data, struct vxc_inspection *view,
+                              struct vxc_store **store, struct vxc_error *err)
+{
+    const struct vxc_store_options options = {.read_only = true, .env = vxc_inspection_env(view)};
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/state", data);
+    return vxc_store_open(path, &options, store, err);
+}
+
 int vxc_state_view_check(struct vxc_inspection *view, int rv, struct vxc_error *err)
 {
     return view == NULL || vxc_inspection_is_valid(view)

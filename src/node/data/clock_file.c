@@ -88,17 +88,15 @@ static void read_boot_id(uint8_t id[VXC_BOOT_ID_SIZE])
 
 /* ---- the file ---- */
 
-static void read_record(struct vxc_clock_file *file)
+static bool read_record(int fd, uint64_t incarnation, uint64_t life, struct vxc_time_record *record)
 {
-    struct vxc_time_record *record = &file->record;
     uint8_t raw[FILE_SIZE];
 
-    if (vxc_disk_read(file->fd, 0, raw, sizeof raw) != 0 ||
+    if (vxc_disk_read(fd, 0, raw, sizeof raw) != 0 ||
         vxc_load_u32(raw + AT_CRC) != vxc_crc32(0, raw, AT_CRC) ||
         memcmp(raw, magic, sizeof magic) != 0 || vxc_load_u32(raw + AT_FORMAT) != FORMAT ||
-        vxc_load_u64(raw + AT_INCARNATION) != file->incarnation ||
-        vxc_load_u64(raw + AT_LIFE) + 1 != file->life) {
-        return;
+        vxc_load_u64(raw + AT_INCARNATION) != incarnation || vxc_load_u64(raw + AT_LIFE) != life) {
+        return false;
     }
     memcpy(record->reading.boot_id, raw + AT_BOOT_ID, VXC_BOOT_ID_SIZE);
     record->reading.boot_ns = vxc_load_u64(raw + AT_BOOT_NS);
@@ -111,6 +109,19 @@ static void read_record(struct vxc_clock_file *file)
     record->primary_term = vxc_load_u64(raw + AT_PRIMARY_TERM);
     record->preceding.index = vxc_load_u64(raw + AT_PRECEDING_INDEX);
     record->preceding.term = vxc_load_u64(raw + AT_PRECEDING_TERM);
+    return true;
+}
+
+bool vxc_clock_file_read(int directory, uint64_t incarnation, uint64_t life,
+                         struct vxc_time_record *record)
+{
+    const int fd = openat(directory, "clock", O_RDONLY | O_CLOEXEC);
+    const bool is_valid = fd >= 0 && read_record(fd, incarnation, life, record);
+
+    if (fd >= 0) {
+        (void)close(fd); /* read-only */
+    }
+    return is_valid && record->entry.term != 0;
 }
 
 static void write_record(const struct vxc_clock_file *file)
@@ -217,7 +228,7 @@ int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *lo
     vxc_identity_path(identity, "clock", path);
     opened->fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
     if (opened->fd >= 0) {
-        read_record(opened);
+        (void)read_record(opened->fd, opened->incarnation, opened->life - 1, &opened->record);
         write_record(opened); /* for the next start, in case this one fails */
     }
     *file = opened;

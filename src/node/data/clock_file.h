@@ -25,4 +25,9 @@ void vxc_clock_file_close(struct vxc_clock_file *file);
 /* The options for a replica that starts now, with the latest record. They borrow the file. */
 struct vxc_time_options vxc_clock_file_options(struct vxc_clock_file *file, bool trust_wall_clock);
 
+/* For tools, on any thread: the record that this start of the node wrote last. False if there is
+ * none. */
+bool vxc_clock_file_read(int directory, uint64_t incarnation, uint64_t life,
+                         struct vxc_time_record *record);
+
 #endif

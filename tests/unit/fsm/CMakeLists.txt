@@ -5,6 +5,7 @@ foreach(module catch_up command counter deadline describe ephemeral expired fsm 
         operation prefetch registration restore set site state_sync transaction upgrade user watch)
     vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
+vxc_test(fsm replay SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 vxc_test(fsm fencing SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 vxc_test(fsm bounds COST 10 SOURCES fixture.c bulk.c bounds_state.c LINK fsm_recipients PkgConfig::JANSSON)
 vxc_test(fsm churn SOURCES fixture.c bulk.c LINK fsm_recipients PkgConfig::JANSSON)

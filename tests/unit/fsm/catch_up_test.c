@@ -91,7 +91,7 @@ static struct vxc_fsm_catch_up_report caught_up(struct world *w)
     struct vxc_fsm_catch_up_report report;
     struct vxc_error err = {0};
 
-    if (vxc_fsm_catch_up(w->store, w->log, &report, &err) != 0) {
+    if (vxc_fsm_catch_up(w->store, w->log, NULL, &report, &err) != 0) {
         fail_msg("%s", err.text);
     }
     assert_int_equal(vxc_store_meta(w->store)->applied_index, report.index);
@@ -195,7 +195,7 @@ static void a_log_that_begins_behind_the_state_is_refused(void **state)
     assert_int_equal(vxc_log_reset(w->log, &base, NULL), 0);
     w->next = 10;
     append(w, VXC_LOG_BARRIER, text(""));
-    assert_int_equal(vxc_fsm_catch_up(w->store, w->log, &report, &err), VXC_ECORRUPT);
+    assert_int_equal(vxc_fsm_catch_up(w->store, w->log, NULL, &report, &err), VXC_ECORRUPT);
     assert_string_equal(err.text,
                         "the Raft log starts at entry 10, but the state ends at entry 0: the "
                         "state is missing or is an outdated copy");
@@ -208,7 +208,7 @@ static void without_a_log_the_state_speaks_for_itself(void **state)
 
     begin(w);
     (void)caught_up(w);
-    assert_int_equal(vxc_fsm_catch_up(w->store, NULL, &report, NULL), 0);
+    assert_int_equal(vxc_fsm_catch_up(w->store, NULL, NULL, &report, NULL), 0);
     assert_int_equal(report.index, 2);
     assert_memory_equal(report.cluster_id, CLUSTER, sizeof CLUSTER);
 }

@@ -246,6 +246,35 @@ static void a_near_word_is_suggested_and_a_far_one_is_not(void **state)
                                  words, count));
 }
 
+static void a_timestamp_needs_a_valid_date_and_a_zone(void **state)
+{
+    static const char *const same[] = {"2030-01-31T02:40:00.250Z", "2030-01-31 02:40:00.25099Z",
+                                       "2030-01-31T04:10:00.25+01:30",
+                                       "2030-01-30T21:40:00.25-05:00"};
+    static const char *const invalid[] = {"",
+                                          "02:40:00Z",
+                                          "2030-01-31",
+                                          "2030-01-31T02:40:00",
+                                          "2030-01-31T02:40Z",
+                                          "2030-02-30T02:40:00Z",
+                                          "2030-01-31T02:40:00+1",
+                                          "2030-01-31T02:40:00Zx",
+                                          "2030-01-31T02:40:00+01:00x"};
+    char text[VXC_TEXT_TIMESTAMP_SIZE];
+    int64_t ms;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
+        assert_int_equal(vxc_text_timestamp(same[i], &ms), VXC_OK);
+        assert_int_equal(ms, 1896057600250);
+    }
+    vxc_text_format_timestamp(ms, text);
+    assert_string_equal(text, same[0]);
+    for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {
+        assert_int_equal(vxc_text_timestamp(invalid[i], &ms), VXC_EINVAL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +286,7 @@ int main(void)
         cmocka_unit_test(texts_of_several_lines_keep_them),
         cmocka_unit_test(what_is_not_whole_yet_is_known),
         cmocka_unit_test(numbers_are_whole_and_within_64_bits),
+        cmocka_unit_test(a_timestamp_needs_a_valid_date_and_a_zone),
         cmocka_unit_test(a_near_word_is_suggested_and_a_far_one_is_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,6 +36,16 @@ int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, i
     return vxc_cli_fail(cli, status, "%s", err->text[0] != '\0' ? err->text : vxc_strerror(code));
 }
 
+int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compression *compression)
+{
+    const char *word = cli->value[VXC_OPTION_COMPRESSION];
+
+    return vxc_image_compression_parse(word != NULL ? word : "lz4", compression) == 0
+               ? 0
+               : vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                              "--compression \"%s\": expected lz4, zlib or none", word);
+}
+
 /* ---- verify, inspect ---- */
 
 static int run_verify(struct vxc_cli *cli)
@@ -342,6 +352,23 @@ const struct vxc_cli_command vxc_snapshot_commands[] = {
      .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(NODE_ID) | VXC_OPTION_BIT(INITIAL_CLUSTER) |
                 VXC_OPTION_BIT(CONFIG) | VXC_OPTION_BIT(DRY_RUN) | VXC_OPTION_BIT(OWNER),
      .run = vxc_run_snapshot_restore},
+    {.name = "replay",
+     .arguments = "BACKUP FILE --data DIR",
+     .help = "apply a member's Raft log to a backup, for point-in-time recovery",
+     .details =
+         "Writes the state at a later index or time to the snapshot FILE. Only committed entries "
+         "are applied, by default all. Exits 6 unless the log continues the backup, and 2 if it "
+         "does not reach the requested point. A BACKUP of - is standard input, and a FILE of - is "
+         "standard output.",
+     .example = "vxc snapshot replay backup.snap before.snap --data ./vxc-data --before 9190\n"
+                "vxc snapshot replay backup.snap - --data ./vxc-data --until 2030-01-31T02:40:00Z",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DATA, "data directory of a stopped or running member; it is only read"}),
+     .args_min = 2,
+     .args_max = 2,
+     .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(UNTIL) | VXC_OPTION_BIT(BEFORE) |
+                VXC_OPTION_BIT(COMPRESSION),
+     .run = vxc_run_snapshot_replay},
     {.name = "diff",
      .arguments = "FILE FILE",
      .help = "compare two snapshots",

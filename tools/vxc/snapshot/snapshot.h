@@ -10,6 +10,9 @@
 int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, int code,
                       const struct vxc_error *err);
 
+/* The value of --compression. Returns 0, or an exit status after a message. */
+int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compression *compression);
+
 /* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
  * message. */
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view);
@@ -51,5 +54,9 @@ int vxc_run_snapshot_save(struct vxc_cli *cli);
 /* ---- save --data (snapshot_offline.c) ---- */
 
 int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression);
+
+/* ---- replay (snapshot_replay.c) ---- */
+
+int vxc_run_snapshot_replay(struct vxc_cli *cli);
 
 #endif

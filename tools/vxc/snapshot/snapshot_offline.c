@@ -4,23 +4,21 @@
  * The data directory is only read: it may be a read-only copy. Its state is copied into a temporary
  * file, brought up to the end of the log there, and saved. The lock of the directory is shared
  * until the copy is complete, so that no node runs there and none begins to. */
+#include "tools/vxc/snapshot/snapshot_offline.h"
+
 #include "base/clock.h"
 #include "base/crc.h"
 #include "base/error.h"
 #include "base/memory.h"
 
 #include "consensus/configuration.h"
-#include "fsm/catch_up.h"
 #include "node/site.h"
 #include "storage/disk/disk.h"
-#include "storage/image/scratch.h"
 #include "storage/log/log.h"
 #include "storage/state/store.h"
 #include "storage/state/verify.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/pending_writes.h"
-#include "tools/vxc/snapshot/snapshot.h"
-#include "tools/vxc/snapshot/snapshot_pipe.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -36,38 +34,23 @@ enum {
     LOCK_PAUSE_US = 20000, /* … which takes a moment */
     NODE_FILE_FORMAT = 2,  /* of DATA/node, the newest that is known */
     NODE_FILE_SIZE_MIN = 24,
+    NODE_FILE_SIZE = 40, /* from format 2 on */
 };
 
-struct work {
-    struct vxc_cli *cli;
-    struct vxc_progress_bar bar;
-    const char *data;
-    int folder;       /* of the data directory */
-    int lock;         /* -1 = it has none */
-    uint64_t node_id; /* 0 = nobody knows */
-    struct vxc_scratch scratch;
-    struct vxc_store *store;
-    struct vxc_log *log; /* NULL: there is none */
-    struct vxc_fsm_catch_up_report report;
-    struct vxc_image_info info;
-    struct vxc_snapshot_pipe pipe;
-    struct vxc_error err;
-};
-
-static int failed(struct work *w, const char *doing, const char *name)
+static int failed(struct vxc_offline_save *w, const char *doing, const char *name)
 {
     return vxc_error_set(&w->err, vxc_error_from_errno(errno), "%s%s%s: %s: %s", w->data,
                          *name == '\0' ? "" : "/", name, doing, strerror(errno));
 }
 
-static bool has(const struct work *w, const char *name)
+static bool has(const struct vxc_offline_save *w, const char *name)
 {
     return faccessat(w->folder, name, F_OK, 0) == 0;
 }
 
 /* ---- whose it is ---- */
 
-static int say_locked(struct work *w)
+static int say_locked(struct vxc_offline_save *w)
 {
     char text[32] = {0};
     long pid = pread(w->lock, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
@@ -78,7 +61,7 @@ static int say_locked(struct work *w)
                          w->data, pid);
 }
 
-static int take_lock(struct work *w)
+static int take_lock(struct vxc_offline_save *w)
 {
     w->lock = openat(w->folder, "lock", O_RDONLY | O_CLOEXEC);
     for (int i = 0; w->lock >= 0 && !vxc_share_directory_lock(w->lock); i++) {
@@ -91,7 +74,7 @@ static int take_lock(struct work *w)
 }
 
 /* Returns `rv`, the result of reading the directory, unless a node may have changed it. */
-static int release_lock(struct work *w, int rv)
+static int release_lock(struct vxc_offline_save *w, int rv)
 {
     if (w->lock >= 0) {
         (void)close(w->lock); /* read-only */
@@ -105,8 +88,8 @@ static int release_lock(struct work *w, int rv)
     return rv;
 }
 
-/* For the image's header. A copy without the file is as good. */
-static int read_node_id(struct work *w)
+/* A copy of the directory may lack the file. */
+int vxc_offline_save_read_identity(struct vxc_offline_save *w)
 {
     uint8_t raw[256]; /* room for what a newer version may write */
     int fd = openat(w->folder, "node", O_RDONLY | O_CLOEXEC);
@@ -128,10 +111,14 @@ static int read_node_id(struct work *w)
                              w->data, vxc_load_u32(raw + 8));
     }
     w->node_id = vxc_load_u64(raw + 12);
+    if (size >= NODE_FILE_SIZE) {
+        w->incarnation = vxc_load_u64(raw + 20);
+        w->life = vxc_load_u64(raw + 28);
+    }
     return 0;
 }
 
-static int open_data(struct work *w)
+static int open_data(struct vxc_offline_save *w)
 {
     int rv;
 
@@ -145,9 +132,15 @@ static int open_data(struct work *w)
             &w->err, VXC_ENOTFOUND,
             "%s is not a vxcd data directory: it contains neither a state nor a Raft log", w->data);
     }
-    rv = take_lock(w);
+    return 0;
+}
+
+static int lock_data(struct vxc_offline_save *w)
+{
+    int rv = take_lock(w);
+
     rv = rv != 0 ? rv : vxc_await_pending_writes(w->data, &w->bar, &w->err);
-    rv = rv != 0 ? rv : read_node_id(w);
+    rv = rv != 0 ? rv : vxc_offline_save_read_identity(w);
     if (rv == 0 && has(w, "install")) {
         rv = vxc_error_set(
             &w->err, VXC_EBUSY,
@@ -160,7 +153,20 @@ static int open_data(struct work *w)
 
 /* ---- the state ---- */
 
-static int copy_bytes(struct work *w, int from, int to, uint64_t size)
+int vxc_offline_save_put(struct vxc_offline_save *w, struct vxc_disk_trickle *trickle,
+                         uint64_t offset, struct vxc_slice bytes)
+{
+    if (vxc_disk_write(w->scratch.fd, offset, bytes.data, bytes.size) == 0 &&
+        vxc_disk_trickle(trickle, w->scratch.fd, offset + bytes.size) == 0) {
+        return 0;
+    }
+    return vxc_error_set(
+        &w->err, vxc_error_from_errno(errno),
+        "cannot copy the state to %s: %s; set TMPDIR to a directory with more free space",
+        w->scratch.parent, strerror(errno));
+}
+
+static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
 {
     struct vxc_disk_trickle trickle = {0};
     void *piece = vxc_malloc(COPY_SIZE);
@@ -169,15 +175,9 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
     for (uint64_t at = 0; rv == 0 && at < size;) {
         const size_t count = size - at < COPY_SIZE ? (size_t)(size - at) : COPY_SIZE;
 
-        if (vxc_disk_read(from, at, piece, count) != 0) {
-            rv = failed(w, "read", "state/data.mdb");
-        } else if (vxc_disk_write(to, at, piece, count) != 0 ||
-                   vxc_disk_trickle(&trickle, to, at + count) != 0) {
-            rv = vxc_error_set(
-                &w->err, vxc_error_from_errno(errno),
-                "cannot copy the state to %s: %s; set TMPDIR to a directory with more free space",
-                w->scratch.parent, strerror(errno));
-        }
+        rv = vxc_disk_read(from, at, piece, count) != 0
+                 ? failed(w, "read", "state/data.mdb")
+                 : vxc_offline_save_put(w, &trickle, at, vxc_slice(piece, count));
         at += count;
         if (rv == 0 &&
             !w->bar.hooks.on_progress(w->bar.hooks.data, VXC_IMAGE_EXTRACTING, at, size)) {
@@ -189,7 +189,7 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
 }
 
 /* VXC_ENOTFOUND: a node that was killed before its first commit has no state; its log has all. */
-static int copy_state(struct work *w)
+static int copy_state(struct vxc_offline_save *w)
 {
     const int from = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
     struct stat status;
@@ -199,12 +199,12 @@ static int copy_state(struct work *w)
         return failed(w, "open", "state/data.mdb");
     }
     rv = fstat(from, &status) != 0 ? failed(w, "stat", "state/data.mdb")
-                                   : copy_bytes(w, from, w->scratch.fd, (uint64_t)status.st_size);
+                                   : copy_bytes(w, from, (uint64_t)status.st_size);
     (void)close(from); /* only read from */
     return rv;
 }
 
-static int open_log(struct work *w)
+int vxc_offline_save_open_log(struct vxc_offline_save *w)
 {
     const struct vxc_log_options options = {.read_only = true};
     char *path = vxc_format("%s/log", w->data);
@@ -215,16 +215,11 @@ static int open_log(struct work *w)
     }
     rv = has(w, "log") ? vxc_log_open(path, &options, &w->log, &w->err) : 0;
     vxc_free(path);
-    if (rv == VXC_ECORRUPT) {
-        vxc_cli_say(w->cli,
-                    "to save the state without the latest writes, use a copy of %s without log/",
-                    w->data);
-    }
     return rv;
 }
 
 /* A log that begins with the first entry of all makes good for a state that is damaged. */
-static int do_without_state(struct work *w, int rv)
+static int do_without_state(struct vxc_offline_save *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
@@ -236,7 +231,7 @@ static int do_without_state(struct work *w, int rv)
     return VXC_ENOTFOUND;
 }
 
-static int open_state(struct work *w)
+static int open_state(struct vxc_offline_save *w)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_verify_report report;
@@ -258,10 +253,10 @@ static int open_state(struct work *w)
     return rv != 0 ? rv : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
 }
 
-static int catch_up(struct work *w)
+static int catch_up(struct vxc_offline_save *w)
 {
     static const uint8_t none[sizeof w->report.cluster_id];
-    int rv = vxc_fsm_catch_up(w->store, w->log, &w->report, &w->err);
+    int rv = vxc_fsm_catch_up(w->store, w->log, NULL, &w->report, &w->err);
 
     if (rv != 0) {
         return vxc_error_prefix(&w->err, "%s", w->data);
@@ -274,10 +269,19 @@ static int catch_up(struct work *w)
     return 0;
 }
 
-static int read_directory(struct work *w)
+static int read_directory(struct vxc_offline_save *w)
 {
-    int rv = open_log(w);
+    int rv = lock_data(w);
 
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_offline_save_open_log(w);
+    if (rv == VXC_ECORRUPT) {
+        vxc_cli_say(w->cli,
+                    "to save the state without the latest writes, use a copy of %s without log/",
+                    w->data);
+    }
     rv = rv != 0 ? rv : open_state(w);
     rv = rv != 0 ? rv : catch_up(w);
     return release_lock(w, rv);
@@ -285,19 +289,19 @@ static int read_directory(struct work *w)
 
 /* ---- the file ---- */
 
-/* An image has its counts at its end, and is read back before that counts: so it is made whole
- * first, beside the copy of the state. */
 static bool is_wanted(void *data)
 {
-    return !vxc_progress_is_canceled(&((struct work *)data)->bar);
+    return !vxc_progress_is_canceled(&((struct vxc_offline_save *)data)->bar);
 }
 
 static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
-    return vxc_snapshot_pipe_write(&((struct work *)data)->pipe, bytes, size, is_wanted, data, err);
+    return vxc_snapshot_pipe_write(&((struct vxc_offline_save *)data)->pipe, bytes, size, is_wanted,
+                                   data, err);
 }
 
-static int write_to_output(struct work *w, const struct vxc_image_write_options *options)
+static int write_to_output(struct vxc_offline_save *w,
+                           const struct vxc_image_write_options *options)
 {
     const int rv = vxc_image_stream(w->store, (struct vxc_image_sink){w, put}, options,
                                     &w->bar.hooks, &w->info, &w->err);
@@ -305,28 +309,37 @@ static int write_to_output(struct work *w, const struct vxc_image_write_options 
     return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, w->info.sha256, &w->bar.hooks, &w->err);
 }
 
-static int write_image(struct work *w, enum vxc_image_compression compression)
+static int write_image(struct vxc_offline_save *w)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    struct vxc_image_write_options options = {.compression = compression,
+    struct vxc_image_write_options options = {.compression = w->compression,
                                               .node_id = w->node_id,
                                               .saved_at_us = clock->wall_us(clock->data)};
 
     memcpy(options.cluster_id, w->report.cluster_id, sizeof options.cluster_id);
-    return w->pipe.name != NULL ? write_to_output(w, &options)
-                                : vxc_image_write(w->store, w->cli->argv[0], &options,
-                                                  &w->bar.hooks, &w->info, &w->err);
+    return w->pipe.name != NULL
+               ? write_to_output(w, &options)
+               : vxc_image_write(w->store, w->output, &options, &w->bar.hooks, &w->info, &w->err);
+}
+
+bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
+{
+    struct vxc_fence fence;
+
+    if (vxc_fence_read(w->data, &fence, NULL) != VXC_OK) {
+        return false;
+    }
+    vxc_cli_warn("%s is fenced: the snapshot has the state of the previous site, without the "
+                 "writes of epoch %" PRIu64 " in site %s",
+                 w->data, fence.epoch, fence.site);
+    return true;
 }
 
 /* What others would have to say about it, if there are any. */
-static void say_what_it_has(const struct work *w)
+static void say_what_it_has(const struct vxc_offline_save *w)
 {
     struct vxc_configuration members;
-    struct vxc_fence fence;
 
-    vxc_cli_say(w->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                w->pipe.name != NULL ? w->pipe.name : w->cli->argv[0], w->info.file_bytes,
-                w->info.applied_index);
     if (w->log == NULL) {
         vxc_cli_say(w->cli,
                     "%s has no Raft log: writes after entry %" PRIu64
@@ -338,13 +351,10 @@ static void say_what_it_has(const struct work *w)
                     ", which is older than the state",
                     w->data, vxc_log_last_index(w->log));
     }
-    if (vxc_fence_read(w->data, &fence, NULL) == VXC_OK) {
-        vxc_cli_warn("%s is fenced: the snapshot has the state of the previous site, without the "
-                     "writes of epoch %" PRIu64 " in site %s",
-                     w->data, fence.epoch, fence.site);
-    } else if (vxc_configuration_decode(
-                   vxc_slice(w->info.configuration, w->info.configuration_size), &members) == 0 &&
-               vxc_configuration_voters(&members) > 1) {
+    if (!vxc_offline_save_warn_fenced(w) &&
+        vxc_configuration_decode(vxc_slice(w->info.configuration, w->info.configuration_size),
+                                 &members) == 0 &&
+        vxc_configuration_voters(&members) > 1) {
         vxc_cli_say(w->cli,
                     "the snapshot contains all of this node's entries, up to entry %" PRIu64
                     " of term %" PRIu64 "; the last ones may not have been committed by a quorum",
@@ -356,7 +366,7 @@ static void say_what_it_has(const struct work *w)
 
 /* ---- all of it ---- */
 
-static void close_all(struct work *w)
+static void close_all(struct vxc_offline_save *w)
 {
     vxc_snapshot_pipe_close(&w->pipe);
     vxc_store_close(w->store);
@@ -370,31 +380,41 @@ static void close_all(struct work *w)
     }
 }
 
-int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression)
+int vxc_offline_save_run(struct vxc_offline_save *w)
 {
-    struct work w = {.cli = cli,
-                     .data = cli->value[VXC_OPTION_DATA],
-                     .folder = -1,
-                     .lock = -1,
-                     .scratch = {.fd = -1}};
-    int rv = vxc_snapshot_pipe_open(cli, cli->argv[0], &w.pipe);
+    struct vxc_cli *cli = w->cli;
+    int rv = vxc_snapshot_pipe_open(cli, w->output, &w->pipe);
 
-    rv = rv != 0 ? rv : vxc_progress_begin(cli, &w.bar);
+    w->data = cli->value[VXC_OPTION_DATA];
+    w->folder = w->lock = w->scratch.fd = -1;
+    rv = rv != 0 ? rv : vxc_progress_begin(cli, &w->bar);
     if (rv != 0) {
-        vxc_snapshot_pipe_close(&w.pipe);
+        vxc_snapshot_pipe_close(&w->pipe);
         return rv;
     }
-    rv = open_data(&w);
-    rv = rv != 0 ? rv : read_directory(&w);
-    rv = rv != 0 ? rv : write_image(&w, compression);
-    vxc_progress_end(&w.bar);
+    rv = open_data(w);
+    rv = rv != 0 ? rv : w->build(w);
+    rv = rv != 0 ? rv : write_image(w);
+    vxc_progress_end(&w->bar);
     if (rv == 0) {
-        say_what_it_has(&w);
-    } else if (w.pipe.name != NULL && rv == VXC_ECLOSED) {
-        rv = vxc_cli_fail(cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", w.err.text);
+        vxc_cli_say(cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
+                    w->pipe.name != NULL ? w->pipe.name : w->output, w->info.file_bytes,
+                    w->info.applied_index);
+        w->show(w);
+    } else if (w->pipe.name != NULL && rv == VXC_ECLOSED) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", w->err.text);
     } else {
-        rv = vxc_snapshot_fail(cli, &w.bar, rv, &w.err);
+        rv = vxc_snapshot_fail(cli, &w->bar, rv, &w->err);
     }
-    close_all(&w);
+    close_all(w);
     return rv;
+}
+
+int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression)
+{
+    return vxc_offline_save_run(&(struct vxc_offline_save){.cli = cli,
+                                                           .output = cli->argv[0],
+                                                           .compression = compression,
+                                                           .build = read_directory,
+                                                           .show = say_what_it_has});
 }

@@ -1,11 +1,13 @@
 #include "tools/vxc/text/text.h"
 
+#include "base/clock.h"
 #include "base/edit_distance.h"
 #include "base/error.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <wchar.h>
 
 /* ---- UTF-8 ---- */
@@ -168,6 +170,46 @@ int vxc_text_hex_decode(const char *text, uint8_t *out, size_t size)
 }
 
 /* ---- numbers ---- */
+
+int vxc_text_timestamp(const char *text, int64_t *unix_ms)
+{
+    struct tm parts = {0};
+    const char *at = strptime(text, "%Y-%m-%d", &parts);
+    int ms = 0;
+
+    at = at != NULL && (*at == 'T' || *at == ' ') ? strptime(at + 1, "%H:%M:%S", &parts) : NULL;
+    if (at == NULL) {
+        return VXC_EINVAL;
+    }
+    if (*at == '.') {
+        for (int weight = 100; *++at >= '0' && *at <= '9'; weight /= 10) {
+            ms += weight * (*at - '0');
+        }
+    }
+    const int day = parts.tm_mday;
+    int64_t seconds = timegm(&parts); /* which turns February 30 into a day of March */
+
+    if (*at == '+' || *at == '-') {
+        struct tm zone = {0};
+        const char *end = strptime(at + 1, "%H:%M", &zone);
+
+        seconds += (int64_t)(*at == '+' ? -60 : 60) * (zone.tm_hour * 60 + zone.tm_min);
+        at = end != NULL && *end == '\0' ? "Z" : "";
+    }
+    if (strcmp(at, "Z") != 0 || parts.tm_mday != day) {
+        return VXC_EINVAL;
+    }
+    *unix_ms = seconds * 1000 + ms;
+    return VXC_OK;
+}
+
+void vxc_text_format_timestamp(int64_t unix_ms, char text[VXC_TEXT_TIMESTAMP_SIZE])
+{
+    char seconds[VXC_UTC_TEXT];
+
+    vxc_utc_text(unix_ms / 1000, seconds);
+    (void)snprintf(text, VXC_TEXT_TIMESTAMP_SIZE, "%.19s.%03dZ", seconds, (int)(unix_ms % 1000));
+}
 
 int vxc_text_u64(const char *text, uint64_t *number)
 {

@@ -52,6 +52,10 @@ static inline int vxc_text_duration(const char *text, uint64_t *ms)
 {
     return vxc_duration_read(text, ms);
 }
+/* RFC 3339, such as 2030-01-31T02:40:00.250Z or 2030-01-31 03:40:00+01:00. VXC_EINVAL. */
+int vxc_text_timestamp(const char *text, int64_t *unix_ms);
+enum { VXC_TEXT_TIMESTAMP_SIZE = 40 };
+void vxc_text_format_timestamp(int64_t unix_ms, char text[VXC_TEXT_TIMESTAMP_SIZE]);
 /* Decimal numbers, nothing around them. */
 int vxc_text_u64(const char *text, uint64_t *number);
 int vxc_text_i64(const char *text, int64_t *number);
