@@ -3,6 +3,7 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c history.c epochs.c lag.c beliefs.c ordering.c pipeline.c table_seed.c tcp.c
+    replay.c
     leases/faults.c leases/scenario.c limited/scenario.c limited/tenant.c space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
@@ -13,6 +14,7 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
 target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect
+    -Wl,--wrap=vxc_fsm_create
     -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_admit -Wl,--wrap=vxc_session_remember)
 
 add_executable(vxc-sim)

@@ -6,6 +6,7 @@
 #include "fsm/reclaim.h"
 #include "fsm/site.h"
 #include "queues.h"
+#include "replay.h"
 #include "sites/sites.h"
 #include "unit/fsm/model.h"
 #include "unit/fsm/recipients.h"
@@ -478,6 +479,19 @@ uint64_t history_removal_items(const struct world *world)
     return history_marks_sessions(world) ? 2 : VXC_REMOVAL_ITEMS_PER_ENTRY;
 }
 
+__typeof__(vxc_fsm_create) __real_vxc_fsm_create, __wrap_vxc_fsm_create;
+
+/* Every state machine needs the same limit, including the one that a replay creates. */
+int __wrap_vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **fsm, struct vxc_error *err)
+{
+    const int rv = __real_vxc_fsm_create(table, fsm, err);
+
+    if (rv == 0) {
+        vxc_fsm_limit_removal(*fsm, history_removal_items(sim_world));
+    }
+    return rv;
+}
+
 static void apply_entry(struct history *h, struct entry *entry)
 {
     const struct vxc_slice bytes = vxc_slice(entry->bytes, entry->size);
@@ -496,7 +510,6 @@ static void apply_entry(struct history *h, struct entry *entry)
     if (vxc_fsm_checkpoint_index(h->fsm) == index && !entry->is_checkpoint) {
         h->world->counts.checkpoints++;
         entry->is_checkpoint = true;
-        entry->digest = history_digest(h);
     }
     vxc_table_end_turn(h->table);
 }
@@ -508,6 +521,12 @@ void history_append(struct history *h, struct entry *entry)
     h->last = entry;
     model_skip_epochs(h->model, vxc_term_epoch(entry->term) - vxc_term_epoch(entry->parent_term));
     apply_entry(h, entry);
+    entry->format = vxc_fsm_bootstrapped(h->fsm) ? vxc_fsm_format(h->fsm) : 0;
+    if (!entry->has_digest &&
+        (entry->is_checkpoint || replay_wants_digest(h->world, entry->index))) {
+        entry->has_digest = true;
+        entry->digest = history_digest(h);
+    }
     if (entry->history == h && !vxc_terms_share_epoch(entry->term, entry->parent_term)) {
         check_epoch_start(h);
     }
@@ -548,7 +567,6 @@ struct history *history_create(struct world *world, struct entry *last)
         sim_broken("a history: %s", err.text);
     }
     vxc_fsm_set_hooks(h->fsm, &hooks);
-    vxc_fsm_limit_removal(h->fsm, history_removal_items(world));
     if (history_marks_sessions(world)) {
         model_follow_grants(h->model);
     }

@@ -1,4 +1,5 @@
 /* vxc-sim: runs seeds, each in a process of its own, and prints a line for each. */
+#include "replay.h"
 #include "sim.h"
 
 #include "access/kinds.h"
@@ -445,7 +446,8 @@ static void print_sum(const struct all *all)
 
 static bool is_covered(const struct all *all)
 {
-    if (!pipeline_is_covered(&all->sum, all->options.workload)) {
+    if (!pipeline_is_covered(&all->sum, all->options.workload) ||
+        !replay_is_covered(&all->sum, all->options.workload)) {
         return false;
     }
     switch (all->options.workload) {

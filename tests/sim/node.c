@@ -511,9 +511,6 @@ static int open_storage(struct node *node, struct vxc_error *err)
     }
     rv = rv != 0 ? rv : vxc_table_create(node->store, CLEAN_BYTES, &node->table);
     rv = rv != 0 ? rv : vxc_fsm_create(node->table, &node->fsm, err);
-    if (rv == 0) {
-        vxc_fsm_limit_removal(node->fsm, history_removal_items(node->world));
-    }
     return rv != 0 ? rv : vxc_stored_read(node->log, node->vote, node->fsm, stored, err);
 }
 

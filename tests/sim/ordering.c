@@ -258,8 +258,9 @@ int __wrap_vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *comm
                              struct vxc_result *result)
 {
     const int rv = __real_vxc_session_admit(fsm, command, result);
-    struct ordered_write *write =
-        rv == VXC_EBUSY ? find_write(find_session(fsm, command), command->sequence) : NULL;
+    struct ordered_write *write = rv == VXC_EBUSY && !sim_world->is_replaying
+                                      ? find_write(find_session(fsm, command), command->sequence)
+                                      : NULL;
 
     if (write != NULL && write->is_at_gateway) {
         write->is_at_gateway = false;
@@ -275,7 +276,8 @@ void __wrap_vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *
     struct ordered_session *session = find_session(fsm, command);
     struct ordered_write *write = find_write(session, command->sequence);
 
-    if (write != NULL && (sim_world->witness != NULL || !write->is_executed)) {
+    if (write != NULL && !sim_world->is_replaying &&
+        (sim_world->witness != NULL || !write->is_executed)) {
         write->is_executed = true;
         if (result->code == 0) {
             take_effect(session, (size_t)(write - session->writes), fsm);

@@ -18,6 +18,7 @@
  *   pipeline.c an open-loop client in every workload, which must recover after faults
  *   faults.c   what goes wrong, and when
  *   commits.c  commits that stall, checkpoints, and what must hold of both
+ *   replay.c   point-in-time recovery from copies of the states and the logs
  *   cluster_time.c  what must hold of the stamps in the log
  *   witness.c  what all nodes have logged and applied
  *   history.c  the applied entries, replayed by a second state machine and by the naive model of
@@ -158,6 +159,12 @@ struct sim_counts {
     X(elections, "elections")                                                                      \
     X(images, "images")                                                                            \
     X(repairs, "repairs")                                                                          \
+    X(replays, "replays")                                                                          \
+    X(election_replays, "election_replays")                                                        \
+    X(upgrade_replays, "upgrade_replays")                                                          \
+    X(failover_replays, "failover_replays")                                                        \
+    X(partial_replays, "partial_replays")                                                          \
+    X(diverged_replays, "diverged_replays")                                                        \
     X(changes, "changes")                                                                          \
     X(checkpoints, "checkpoints")
 #define SIM_PIPELINE_COUNTS(X)                                                                     \

@@ -22,8 +22,10 @@ struct entry {
     uint64_t written_ms;  /* cluster_time_fastest_ms() when it was first seen */
 
     struct history *history; /* the first that has it; NULL until a node applies it */
-    bool is_checkpoint;      /* and applied; then the digest is that of the state after it */
-    uint64_t digest;
+    bool is_checkpoint;      /* and applied */
+    bool has_digest;         /* every checkpoint has, and some other entries */
+    uint64_t digest;         /* of the state after it */
+    unsigned format;         /* of that state; 0 until it is applied in a cluster that has an id */
     /* A node in the entry's own epoch has applied it. A failover can also
      * apply entries that their own epoch never committed. */
     bool is_committed;

@@ -9,6 +9,7 @@
 #include "leases/leases.h"
 #include "limited/limited.h"
 #include "pipeline.h"
+#include "replay.h"
 #include "sites/sites.h"
 #include "space/space.h"
 #include "users.h"
@@ -304,6 +305,7 @@ static void begin(struct world *world, const struct sim_options *options, const 
     world->users = stream_of(seed, 7);
     world->commits = stream_of(seed, 8);
     world->pipelined = stream_of(seed, 9);
+    world->replays = stream_of(seed, 10);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
     world->fault_spacing = 1;
     world->slowest_per_mille = 1000;
@@ -349,6 +351,7 @@ static void begin_cluster(struct world *world)
         users_begin(world);
     }
     commits_begin(world);
+    replay_begin(world);
 }
 
 static void await_quiet(struct world *world)

@@ -33,6 +33,7 @@ struct world {
     uint64_t now_ns;
     uint64_t calm_ns; /* when faults end */
     bool healed;
+    bool is_replaying;          /* old entries are applied again (replay.h) */
     bool restless;              /* members come and go all the time, and some are lost for good */
     unsigned fault_spacing;     /* faults are this many times rarer than usual */
     uint64_t slowest_per_mille; /* the lowest rate of any clock so far */
@@ -44,7 +45,7 @@ struct world {
     uint64_t event_order;
 
     /* One each, so that a new question to one does not shift the answers of the others. */
-    struct stream network, disk, faults, load, clients, members, users, commits, pipelined;
+    struct stream network, disk, faults, load, clients, members, users, commits, pipelined, replays;
 
     struct node nodes[SIM_NODES_MAX + 1]; /* by id */
     struct link links[SIM_NODES_MAX + 1][SIM_NODES_MAX + 1];
