@@ -105,6 +105,7 @@ vxc_add_test(build.releases FIXTURE RELEASES COST 300 LOCK compiler TIMEOUT 2400
     COMMAND python3 tests/cluster/old_build.py)
 vxc_script(cluster/cluster_upgrade RELEASES REQUIRES build.releases ${scenarios})
 vxc_script(cluster/release_transfers RELEASES REQUIRES build.releases)
+vxc_script(cluster/replay_upgrade RELEASES REQUIRES build.releases)
 vxc_script(cluster/rollback RELEASES REQUIRES build.releases)
 vxc_script(cluster/upgrade_expiry RELEASES REQUIRES build.releases)
 vxc_script(install/abi)
