@@ -271,9 +271,20 @@ static int check_file(struct vxc_store *store, struct vxc_error *err)
     return rv;
 }
 
+/* A reader may follow a symbolic link, because it never replaces the file. */
+static bool is_readable_file(const struct vxc_store *store)
+{
+    char *file = store->options.read_only ? vxc_format("%s/data.mdb", store->path) : NULL;
+    struct stat status;
+    const bool is_file = file != NULL && stat(file, &status) == 0 && S_ISREG(status.st_mode);
+
+    vxc_free(file);
+    return is_file;
+}
+
 static int find_or_create(struct vxc_store *store, struct vxc_error *err)
 {
-    int rv = vxc_verify_presence(store->path, err);
+    int rv = is_readable_file(store) ? 0 : vxc_verify_presence(store->path, err);
 
     if (rv == VXC_ENOTFOUND && !store->options.read_only) {
         rv = create_state(store, err);

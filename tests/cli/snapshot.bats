@@ -320,7 +320,10 @@ files_of() { # FOLDER: what is in it, to the byte
     end_restored TERM
 
     cp -r d2 clean # a clean stop leaves all in the state
-    exits 0 vxc snapshot save clean.snap --data clean
+    before=$(files_of clean)
+    # The limit fits the snapshot, but not a copy of the state.
+    (ulimit -f $(($(stat -c %s clean/state/data.mdb) / 1024 - 1)) && exits 0 vxc snapshot save clean.snap --data clean)
+    [ "$before" = "$(files_of clean)" ]
     rm -r clean/log
     exits 0 vxc snapshot save without.snap --data clean
     says 'clean has no Raft log'

@@ -1,9 +1,9 @@
 /* snapshot save --data: of a node that is stopped, for good perhaps: its cluster has no majority
  * any more, or its machine is gone and the disk is left.
  *
- * The data directory is only read: it may be a read-only copy. Its state is copied into a temporary
- * file, brought up to the end of the log there, and saved. The lock of the directory is shared
- * until the copy is complete, so that no node runs there and none begins to. */
+ * The data directory is only read: it may be a read-only copy. If the log has more entries than the
+ * state, they are applied to a temporary copy. The lock of the directory is shared while its files
+ * are read, so that no node can start there. */
 #include "tools/vxc/snapshot/snapshot_offline.h"
 
 #include "base/clock.h"
@@ -14,6 +14,7 @@
 #include "consensus/configuration.h"
 #include "node/site.h"
 #include "storage/disk/disk.h"
+#include "storage/image/unnamed.h"
 #include "storage/log/log.h"
 #include "storage/state/store.h"
 #include "storage/state/verify.h"
@@ -23,6 +24,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -188,20 +190,44 @@ static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
     return rv;
 }
 
-/* VXC_ENOTFOUND: a node that was killed before its first commit has no state; its log has all. */
-static int copy_state(struct vxc_offline_save *w)
+static int copy_state(struct vxc_offline_save *w, int from)
 {
-    const int from = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
     struct stat status;
-    int rv;
+    const int rv = vxc_scratch_open(&w->scratch, NULL, &w->err);
 
-    if (from < 0) {
-        return failed(w, "open", "state/data.mdb");
+    if (rv != 0) {
+        return rv;
     }
-    rv = fstat(from, &status) != 0 ? failed(w, "stat", "state/data.mdb")
-                                   : copy_bytes(w, from, (uint64_t)status.st_size);
-    (void)close(from); /* only read from */
-    return rv;
+    return fstat(from, &status) != 0 ? failed(w, "stat", "state/data.mdb")
+                                     : copy_bytes(w, from, (uint64_t)status.st_size);
+}
+
+/* Opens the state without a copy, unless entries must be applied to it. The directory then stays
+ * locked until the snapshot is written, which must not depend on the reader of a stream. A symbolic
+ * link keeps LMDB's lock file out of the directory. */
+static bool open_in_place(struct vxc_offline_save *w, int fd)
+{
+    const struct vxc_store_options options = {.read_only = true};
+    struct vxc_scratch link = {.fd = -1};
+    char path[PATH_MAX], target[32];
+
+    (void)snprintf(link.folder, sizeof link.folder, "%s/vxc-state.XXXXXX",
+                   vxc_temporary_directory());
+    if (w->lock < 0 || w->pipe.name != NULL || mkdtemp(link.folder) == NULL) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "%s/data.mdb", link.folder);
+    (void)snprintf(target, sizeof target, "/proc/self/fd/%d", fd);
+    w->is_in_place =
+        symlink(target, path) == 0 &&
+        vxc_scratch_open_store(&link, &options, &w->store, NULL) == 0 &&
+        (w->log == NULL || vxc_log_last_index(w->log) <= vxc_store_meta(w->store)->applied_index);
+    vxc_scratch_close(&link);
+    if (!w->is_in_place) {
+        vxc_store_close(w->store);
+        w->store = NULL;
+    }
+    return w->is_in_place;
 }
 
 int vxc_offline_save_open_log(struct vxc_offline_save *w)
@@ -223,7 +249,7 @@ static int do_without_state(struct vxc_offline_save *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
-        return vxc_error_prefix(&w->err, "temporary copy of %s/state", w->data);
+        return vxc_error_prefix(&w->err, "%s/state", w->data);
     }
     vxc_cli_say(w->cli,
                 "%s/state is corrupt; rebuilding the state from the Raft log, which is complete",
@@ -234,23 +260,25 @@ static int do_without_state(struct vxc_offline_save *w, int rv)
 static int open_state(struct vxc_offline_save *w)
 {
     const struct vxc_store_options options = {.synchronous = true};
+    const int fd = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
     struct vxc_verify_report report;
-    int rv = vxc_scratch_open(&w->scratch, NULL, &w->err);
+    int rv = fd < 0 ? failed(w, "open", "state/data.mdb") : 0;
 
-    if (rv != 0) {
-        return rv;
-    }
-    rv = copy_state(w);
     if (rv == 0) {
-        rv = vxc_verify_descriptor(w->scratch.fd, "data.mdb", NULL, &report, &w->err);
+        rv = vxc_verify_descriptor(fd, "data.mdb", NULL, &report, &w->err);
         rv = rv == 0 ? 0 : do_without_state(w, rv);
+        rv = rv != 0 || open_in_place(w, fd) ? rv : copy_state(w, fd);
+        (void)close(fd); /* read-only */
     }
-    if (rv == VXC_ENOTFOUND) {
+    /* A node that was killed before its first commit has no state, and a complete log. */
+    if (rv == VXC_ENOTFOUND && w->scratch.parent == NULL) {
         w->err = (struct vxc_error){0};
-        vxc_scratch_close(&w->scratch); /* the log is replayed into an empty store */
+        w->scratch.parent = vxc_temporary_directory();
         rv = 0;
     }
-    return rv != 0 ? rv : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
+    return rv != 0 || w->is_in_place
+               ? rv
+               : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
 }
 
 static int catch_up(struct vxc_offline_save *w)
@@ -284,7 +312,7 @@ static int read_directory(struct vxc_offline_save *w)
     }
     rv = rv != 0 ? rv : open_state(w);
     rv = rv != 0 ? rv : catch_up(w);
-    return release_lock(w, rv);
+    return w->is_in_place ? rv : release_lock(w, rv);
 }
 
 /* ---- the file ---- */

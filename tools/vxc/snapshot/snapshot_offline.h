@@ -26,6 +26,7 @@ struct vxc_offline_save {
     struct vxc_progress_bar bar;
     struct vxc_scratch scratch;
     struct vxc_store *store;
+    bool is_in_place;    /* the store is the directory's own file */
     struct vxc_log *log; /* NULL = there is none */
     struct vxc_fsm_catch_up_report report;
     struct vxc_image_info info;
