@@ -3,9 +3,12 @@
 #include "base/base64.h"
 #include "base/unicode.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
+
+static bool is_plain_ascii(uint8_t byte)
+{
+    return byte >= 0x20 && byte < 0x7f && byte != '"' && byte != '\\';
+}
 
 /* Bytes of the first character if it needs no escape, otherwise 0. */
 static size_t literal_size(const uint8_t *at, size_t left)
@@ -14,7 +17,7 @@ static size_t literal_size(const uint8_t *at, size_t left)
     size_t size;
 
     if (at[0] < 0x7f) {
-        return at[0] >= 0x20 && at[0] != '"' && at[0] != '\\';
+        return is_plain_ascii(at[0]);
     }
     size = vxc_utf8_decode(at, left, &point);
     return size == 0 || vxc_unicode_is_control(point) ? 0 : size;
@@ -24,6 +27,7 @@ struct vxc_json_character vxc_json_encode_character(struct vxc_slice bytes,
                                                     enum vxc_json_escapes escapes)
 {
     static const char letters[] = "btn.fr"; /* U+0008 to U+000D; U+000B has none */
+    static const char hex[] = "0123456789abcdef";
     struct vxc_json_character c = {.size = literal_size(bytes.data, bytes.size)};
     uint32_t point = VXC_UNICODE_REPLACEMENT;
 
@@ -35,11 +39,14 @@ struct vxc_json_character vxc_json_encode_character(struct vxc_slice bytes,
     c.consumed = vxc_utf8_decode(bytes.data, bytes.size, &point);
     c.consumed += c.consumed == 0;
     if (point == '"' || point == '\\') {
-        c.size = (size_t)snprintf(c.text, sizeof c.text, "\\%c", (int)point);
+        c = (struct vxc_json_character){{'\\', (char)point}, 2, 1};
     } else if (escapes == VXC_JSON_ESCAPES_SHORT && point >= 8 && point <= 13 && point != 11) {
-        c.size = (size_t)snprintf(c.text, sizeof c.text, "\\%c", letters[point - 8]);
+        c = (struct vxc_json_character){{'\\', letters[point - 8]}, 2, 1};
     } else {
-        c.size = (size_t)snprintf(c.text, sizeof c.text, "\\u%04" PRIx32, point & 0xffff);
+        c = (struct vxc_json_character){{'\\', 'u', hex[point >> 12 & 15], hex[point >> 8 & 15],
+                                         hex[point >> 4 & 15], hex[point & 15]},
+                                        6,
+                                        c.consumed};
     }
     return c;
 }
@@ -51,7 +58,16 @@ int vxc_json_append_string(struct vxc_buffer *out, struct vxc_slice bytes,
     int rv = vxc_buffer_put_u8(out, '"');
 
     for (size_t at = 0; rv == 0 && at < bytes.size;) {
-        const size_t size = literal_size(bytes.data + at, bytes.size - at);
+        const uint8_t byte = bytes.data[at];
+
+        if (byte == '"' || byte == '\\') { /* frequent in values that are JSON themselves */
+            rv = vxc_buffer_append(out, bytes.data + written, at - written);
+            rv = rv != 0 ? rv : vxc_buffer_put_u8(out, '\\');
+            written = at++;
+            continue;
+        }
+        const size_t size =
+            is_plain_ascii(byte) ? 1 : literal_size(bytes.data + at, bytes.size - at);
 
         if (size > 0) {
             at += size;

@@ -44,7 +44,10 @@ bool vxc_utf8_is_valid(struct vxc_slice bytes)
     uint32_t point;
 
     for (size_t at = 0; at < bytes.size;) {
-        const size_t size = vxc_utf8_decode(bytes.data + at, bytes.size - at, &point);
+        const bool is_ascii = bytes.size - at >= sizeof(uint64_t) &&
+                              (vxc_load_u64(bytes.data + at) & 0x8080808080808080u) == 0;
+        const size_t size =
+            is_ascii ? sizeof(uint64_t) : vxc_utf8_decode(bytes.data + at, bytes.size - at, &point);
 
         if (size == 0) {
             return false;

@@ -34,6 +34,9 @@ static void utf8_is_taken_strictly(void **state)
         {{(const uint8_t *)"\xed\xa0\x80", 3}, false},     /* surrogate */
         {{(const uint8_t *)"\xf4\x90\x80\x80", 4}, false}, /* above U+10FFFF */
         {{(const uint8_t *)"\xff", 1}, false},
+        {{(const uint8_t *)"1234567\xff", 8}, false},
+        {{(const uint8_t *)"12345678\xff", 9}, false},
+        {{(const uint8_t *)"1234567\xc3\xa4", 9}, true},
     };
 
     (void)state;
