@@ -134,13 +134,7 @@ static int describe_member(struct vxc_offline_save *s, struct vxc_fsm_catch_up_r
     rv = vxc_state_view_check(view, rv, &s->err);
     vxc_store_close(store);
     vxc_state_view_close(view);
-    if (rv == VXC_ELOCKED) {
-        return vxc_error_set(&s->err, rv,
-                             "reading %s beside its node requires write access to state/lock.mdb; "
-                             "run this as the node's user, on a writable mount",
-                             s->data);
-    }
-    return rv == 0 ? 0 : vxc_error_prefix(&s->err, "cannot tell which entries are committed");
+    return rv == 0 ? 0 : vxc_error_prefix(&s->err, "cannot find the last committed entry");
 }
 
 /* ---- time ---- */
