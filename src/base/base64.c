@@ -24,16 +24,17 @@ int vxc_base64_encode(struct vxc_buffer *out, struct vxc_slice bytes)
     return rv;
 }
 
-static int base64_value(uint8_t digit)
-{
-    const char *found = digit == '\0' ? NULL : strchr(base64_digits, digit);
-    return found == NULL ? -1 : (int)(found - base64_digits);
-}
-
 int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out)
 {
+    enum { INVALID = 0xff };
+    uint8_t values[256];
+
     if (text.size % 4 != 0) {
         return VXC_EINVAL;
+    }
+    memset(values, INVALID, sizeof values);
+    for (size_t i = 0; i < sizeof base64_digits - 1; i++) {
+        values[(uint8_t)base64_digits[i]] = (uint8_t)i;
     }
     for (size_t at = 0; at < text.size; at += 4) {
         const uint8_t *p = text.data + at;
@@ -41,17 +42,18 @@ int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out)
         const size_t pad = last && p[3] == '=' ? (p[2] == '=' ? 2 : 1) : 0;
         uint32_t group = 0;
         for (size_t i = 0; i < 4; i++) {
-            const int value = i >= 4 - pad ? 0 : base64_value(p[i]);
-            if (value < 0) {
+            const uint8_t value = i >= 4 - pad ? 0 : values[p[i]];
+            if (value == INVALID) {
                 return VXC_EINVAL;
             }
-            group = group << 6 | (uint32_t)value;
+            group = group << 6 | value;
         }
         const uint8_t three[3] = {(uint8_t)(group >> 16), (uint8_t)(group >> 8), (uint8_t)group};
-        const int rv = vxc_buffer_append(out, three, 3 - pad);
+        const int rv = vxc_buffer_append(out, three, sizeof three);
         if (rv != VXC_OK) {
             return rv;
         }
+        out->size -= pad; /* a copy of constant size is much faster */
     }
     return VXC_OK;
 }

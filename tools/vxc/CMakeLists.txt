@@ -28,6 +28,7 @@ vxc_layer(cli
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
         status/census.c status/census_poll.c status/findings.c status/status.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
+        text/flat_json.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c

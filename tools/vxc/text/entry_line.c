@@ -3,6 +3,7 @@
 #include "client/payload.h"
 
 #include "base/error.h"
+#include "tools/vxc/text/flat_json.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
@@ -235,11 +236,15 @@ int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_
     json_error_t error;
 
     *entry = (struct vxc_entry_line){.of = of};
-    if (line.size > VXC_ENTRY_LINE_PUNCTUATION_MAX && vxc_entry_line_is_too_complex(line)) {
+    entry->object = vxc_flat_json_parse(line);
+    if (entry->object == NULL && line.size > VXC_ENTRY_LINE_PUNCTUATION_MAX &&
+        vxc_entry_line_is_too_complex(line)) {
         return complain(entry, "expected a JSON object such as %s", forms[of].example);
     }
-    entry->object = json_loadb((const char *)line.data, line.size,
-                               JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
+    if (entry->object == NULL) {
+        entry->object = json_loadb((const char *)line.data, line.size,
+                                   JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
+    }
     if (entry->object == NULL) {
         return refuse_text(entry, &error);
     }
