@@ -104,10 +104,16 @@ static bool has_much_free(const struct vxc_store *store)
 }
 
 /* The old file would stay on the disk for as long as somebody reads it, beside the new one, and
- * nobody could see what takes the room. */
+ * nobody could see what takes the room. A snapshot prevents the swap; unlike the loop's own reads,
+ * it can fall several commits behind. */
 static bool is_read(const struct vxc_store *store)
 {
-    return vxc_store_oldest_reader(store).pid != 0;
+    const uint64_t own = vxc_lmdb_readers(store->env, store->env_pid).own_txnid;
+    MDB_envinfo info;
+
+    (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
+    return vxc_store_oldest_reader(store).pid != 0 ||
+           (own != VXC_LMDB_NO_TXN && own + 1 < info.me_last_txnid);
 }
 
 /* The copy must leave space for the next log segment and for its own reserve. */

@@ -2,6 +2,7 @@
  * step. */
 #include "state_model.h"
 
+#include "storage/state/store_copy.h"
 #include "storage/state/store_internal.h"
 #include "storage/state/verify.h"
 
@@ -297,6 +298,28 @@ static void a_file_that_somebody_reads_stays(void **state)
     deinit(&f);
 }
 
+/* The copy would take disk space and time, and could not replace the file. */
+static void a_file_that_a_snapshot_pins_is_not_copied(void **state)
+{
+    struct vxc_store_copy copy;
+    struct fixture f;
+
+    (void)state;
+    init(&f);
+    f.options.synchronous = true;
+    open_store(&f);
+    assert_int_equal(vxc_store_copy_begin(&copy, f.store, (struct vxc_pages_progress){0}, &f.err),
+                     0);
+    commit(&f, MANY, 1, false);
+    commit(&f, MANY, 1, false);
+    assert_int_equal(vxc_store_compact_at_open(f.store, &f.err), 0);
+    assert_int_equal(f.told, 0);
+    vxc_store_copy_end(&copy);
+    assert_int_equal(vxc_store_compact_at_open(f.store, &f.err), 0);
+    assert_int_equal(f.told, 1);
+    deinit(&f);
+}
+
 /* Another process made a lock file for the old file just before the new one took its place. LMDB
  * takes one of two pages for the newest by whether the number of commits is even. */
 static void expect_no_belief(bool one_more)
@@ -543,6 +566,7 @@ int main(void)
         cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
         cmocka_unit_test(the_storage_thread_unmaps_the_state_before_it_is_reopened),
         cmocka_unit_test(a_file_that_somebody_reads_stays),
+        cmocka_unit_test(a_file_that_a_snapshot_pins_is_not_copied),
         cmocka_unit_test(a_lock_file_of_another_file_is_not_believed),
         cmocka_unit_test(a_kill_at_each_step_of_opening_loses_nothing),
         cmocka_unit_test(a_kill_at_each_step_of_an_idle_store_loses_nothing),
