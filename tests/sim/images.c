@@ -168,23 +168,12 @@ static bool reaches(const struct node *node, uint64_t peer)
     return world->nodes[peer].up && !world->links[peer][node->id].severed;
 }
 
-/* The snapshot that was offered. A diverged or repairing node requests one instead. */
+/* The source makes the snapshot on request, so it usually ends after the offered entry. */
 static struct image *find(const struct node *node)
 {
-    const struct vxc_installer *installer = &node->installer;
-    struct image *image = node->world->images;
+    struct image *image = make(&node->world->nodes[node->installer.source.current], node->id);
 
-    if (is_repairing(node) || vxc_replica_has_diverged(node->replica)) {
-        struct node *source = &node->world->nodes[installer->source.current];
-
-        image = make(source, node->id);
-        return image != NULL && image->base.index >= installer->index ? image : NULL;
-    }
-    while (image != NULL && (image->peer != node->id || image->maker != installer->source.current ||
-                             image->base.index != installer->index)) {
-        image = image->next;
-    }
-    return image;
+    return image != NULL && image->base.index >= node->installer.index ? image : NULL;
 }
 
 static void step(struct node *node);
