@@ -233,14 +233,12 @@ static int save(struct save *s, enum vxc_image_compression compression)
 
 int vxc_run_snapshot_save(struct vxc_cli *cli)
 {
-    const char *word = cli->value[VXC_OPTION_COMPRESSION];
-    enum vxc_image_compression compression = VXC_IMAGE_LZ4;
+    enum vxc_image_compression compression;
     struct save s = {.cli = cli, .path = cli->argv[0], .aside = {.fd = -1}};
-    int rv;
+    int rv = vxc_snapshot_compression(cli, &compression);
 
-    if (word != NULL && vxc_image_compression_parse(word, &compression) != 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--compression \"%s\": expected lz4, zlib or none",
-                            word);
+    if (rv != 0) {
+        return rv;
     }
     if (vxc_cli_has(cli, VXC_OPTION_DATA)) {
         return vxc_run_snapshot_save_offline(cli, compression);
