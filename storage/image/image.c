@@ -24,7 +24,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { GIVE_WAY_BYTES = 256 * 1024 }; /* are checked in about 200 us */
+enum { GIVE_WAY_BYTES = 512 * 1024 }; /* are checked in about 200 us */
 
 /* Of a scratch file, these are usually discarded before the kernel writes them back. If it wrote
  * more at once, that could stall the Raft log of a node on the same disk. */
@@ -117,6 +117,8 @@ int vxc_image_inspect_aside(const struct vxc_aside *aside,
         return failed(err, "read back", aside->path);
     }
     rv = vxc_image_reader_begin(fd, aside->path, &reader, err);
+    EVP_MD_CTX_free(reader.sha);
+    reader.sha = NULL;
     return rv != 0 ? rv : inspect(&reader, progress, info, err);
 }
 

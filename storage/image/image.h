@@ -142,7 +142,8 @@ int vxc_image_write(struct vxc_store *store, const char *path,
 int vxc_image_inspect(const char *path, const struct vxc_image_progress *progress,
                       struct vxc_image_info *info, struct vxc_error *err);
 
-/* The same for a part that is still open. */
+/* The same for a part that is still open, but without the SHA-256: its writer has just computed or
+ * checked that, and the CRCs cover the way to the disk. */
 int vxc_image_inspect_aside(const struct vxc_aside *aside,
                             const struct vxc_image_progress *progress, struct vxc_image_info *info,
                             struct vxc_error *err);

@@ -30,7 +30,7 @@ struct vxc_image_reader {
     uint64_t offset;                           /* of what is read next */
     int ended;                    /* VXC_ENOTFOUND behind a good trailer, or the first failure */
     struct vxc_image_info info;   /* trailer fields count up and are final at the end */
-    EVP_MD_CTX *sha;              /* NULL if the start of the file was not read */
+    EVP_MD_CTX *sha;              /* NULL = it is not checked */
     struct vxc_image_input input; /* used if `fd` is -1 */
     uint8_t *stored;
     uint8_t *raw;

@@ -4,6 +4,7 @@
 #include "base/order.h"
 
 #include <inttypes.h>
+#include <openssl/evp.h>
 #include <string.h>
 
 enum {
@@ -13,7 +14,49 @@ enum {
     SMALL_READ_BYTES = 64 * 1024,
     LARGE_READ_BYTES = 512 * 1024,
     BACKLOG_BYTES = 2 * 1024 * 1024,
+    TAIL_BYTES = VXC_IMAGE_SHA256_SIZE + 4, /* the SHA-256 and a CRC, which it does not cover */
 };
+
+/* The end is not known in advance, so the last bytes so far are held back. */
+struct hash {
+    EVP_MD_CTX *context;
+    uint8_t tail[TAIL_BYTES];
+    size_t tail_size;
+};
+
+static int hash(struct hash *h, const uint8_t *bytes, size_t size, struct vxc_error *err)
+{
+    const size_t hashed =
+        h->tail_size + size - (size_t)vxc_min_u64(h->tail_size + size, TAIL_BYTES);
+    const size_t of_tail = (size_t)vxc_min_u64(hashed, h->tail_size);
+    const size_t of_bytes = hashed - of_tail;
+
+    if (EVP_DigestUpdate(h->context, h->tail, of_tail) != 1 ||
+        EVP_DigestUpdate(h->context, bytes, of_bytes) != 1) {
+        return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
+    }
+    h->tail_size -= of_tail;
+    memmove(h->tail, h->tail + of_tail, h->tail_size);
+    memcpy(h->tail + h->tail_size, bytes + of_bytes, size - of_bytes);
+    h->tail_size += size - of_bytes;
+    return 0;
+}
+
+static int check_hash(const struct vxc_download *d, const struct hash *h, struct vxc_error *err)
+{
+    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+
+    if (EVP_DigestFinal_ex(h->context, sha256, NULL) != 1) {
+        return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
+    }
+    if (memcmp(sha256, d->sha256, sizeof sha256) != 0 ||
+        memcmp(h->tail, sha256, sizeof sha256) != 0) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "checksum mismatch: the output differs from the node's snapshot; "
+                             "discard it and save again");
+    }
+    return 0;
+}
 
 static int ask(struct vxc_download *d, const struct vxc_request *request, struct vxc_error *err)
 {
@@ -46,7 +89,7 @@ int vxc_download_poll(struct vxc_download *d, struct vxc_error *err)
 }
 
 /* Reads what the node has reported as written. */
-static int read_backlog(struct vxc_download *d, struct vxc_error *err)
+static int read_backlog(struct vxc_download *d, struct hash *h, struct vxc_error *err)
 {
     const uint64_t end = d->snapshot.file_bytes;
     const uint32_t size_max = end - d->offset > BACKLOG_BYTES ? LARGE_READ_BYTES : SMALL_READ_BYTES;
@@ -65,6 +108,7 @@ static int read_backlog(struct vxc_download *d, struct vxc_error *err)
                                "the node sent %zu bytes of the snapshot instead of %" PRIu32,
                                bytes.size, request.limit_bytes);
         }
+        rv = rv != 0 ? rv : hash(h, bytes.data, bytes.size, err);
         rv = rv != 0 ? rv : d->put(d->data, bytes.data, bytes.size, err);
         d->offset += rv == 0 ? bytes.size : 0;
         rv = rv != 0 ? rv : d->pause(d->data, 0, err);
@@ -76,17 +120,22 @@ int vxc_download_run(struct vxc_download *d, enum vxc_image_compression compress
                      struct vxc_error *err)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_BEGIN);
+    struct hash h = {.context = EVP_MD_CTX_new()};
     int rv;
 
     d->offset = 0;
     request.what = (int)compression;
     request.flags = VXC_REQUEST_STREAM;
-    rv = ask(d, &request, err);
+    rv = h.context == NULL || EVP_DigestInit_ex(h.context, EVP_sha256(), NULL) != 1
+             ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+             : ask(d, &request, err);
     while (rv == 0 && (!d->snapshot.ready || d->offset < d->snapshot.file_bytes)) {
-        rv = d->offset < d->snapshot.file_bytes ? read_backlog(d, err)
+        rv = d->offset < d->snapshot.file_bytes ? read_backlog(d, &h, err)
                                                 : d->pause(d->data, POLL_MS, err);
         rv = rv != 0 || d->snapshot.ready ? rv : vxc_download_poll(d, err);
     }
+    rv = rv != 0 ? rv : check_hash(d, &h, err);
+    EVP_MD_CTX_free(h.context);
     if (rv == 0) { /* the next snapshot need not wait until this one is verified */
         struct vxc_error ignored;
         struct vxc_bytes value;

@@ -24,7 +24,7 @@ struct vxc_download {
     uint64_t offset; /* bytes that have been put */
 };
 
-/* Can be repeated. On success, the caller checks what it has stored against `sha256`. */
+/* Can be repeated. VXC_ECORRUPT: the bytes that were put do not match the node's SHA-256. */
 int vxc_download_run(struct vxc_download *download, enum vxc_image_compression compression,
                      struct vxc_error *err);
 /* Updates `snapshot`. A put that blocks calls this regularly, so that the node keeps the snapshot. */

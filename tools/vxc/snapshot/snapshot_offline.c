@@ -334,7 +334,7 @@ static int write_to_output(struct vxc_offline_save *w,
     const int rv = vxc_image_stream(w->store, (struct vxc_image_sink){w, put}, options,
                                     &w->bar.hooks, &w->info, &w->err);
 
-    return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, w->info.sha256, &w->bar.hooks, &w->err);
+    return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, &w->bar.hooks, &w->err);
 }
 
 static int write_image(struct vxc_offline_save *w)

@@ -71,40 +71,15 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
         p->step = INT_MAX; /* a file never makes anybody wait for a reader */
     }
     (void)signal(SIGPIPE, SIG_IGN); /* writing says it too */
-    p->sha = EVP_MD_CTX_new();
-    if (p->sha == NULL || EVP_DigestInit_ex(p->sha, EVP_sha256(), NULL) != 1) {
-        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
-    }
     return 0;
 }
 
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
 {
-    EVP_MD_CTX_free(p->sha);
-    p->sha = NULL;
     if (p->owns_fd) {
         (void)close(p->fd); /* flushed, or of no use */
         p->owns_fd = false;
     }
-}
-
-/* An image ends with its SHA-256 and a checksum, which the SHA-256 cannot cover, and nobody knows
- * yet where the end is: so many bytes stay behind. */
-static int hash(struct vxc_snapshot_pipe *p, const uint8_t *bytes, size_t size)
-{
-    const size_t all = p->last_size + size;
-    const size_t kept = all < sizeof p->last ? all : sizeof p->last;
-    const size_t of_last = all - kept < p->last_size ? all - kept : p->last_size;
-    const size_t of_bytes = all - kept - of_last;
-
-    if (EVP_DigestUpdate(p->sha, p->last, of_last) != 1 ||
-        EVP_DigestUpdate(p->sha, bytes, of_bytes) != 1) {
-        return VXC_ENOMEM;
-    }
-    memmove(p->last, p->last + of_last, p->last_size - of_last);
-    memcpy(p->last + p->last_size - of_last, bytes + of_bytes, size - of_bytes);
-    p->last_size = kept;
-    return 0;
 }
 
 static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
@@ -126,9 +101,6 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size
     const uint64_t end = p->written + size;
     struct pollfd fd = {.fd = p->fd, .events = POLLOUT};
 
-    if (hash(p, bytes, size) != 0) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
     while (p->written < end) {
         const size_t left = (size_t)(end - p->written);
         ssize_t count = 0;
@@ -171,22 +143,12 @@ static int drain(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *p
     return 0;
 }
 
-int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
-                          const struct vxc_image_progress *progress, struct vxc_error *err)
+int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *progress,
+                          struct vxc_error *err)
 {
-    uint8_t seen[VXC_IMAGE_SHA256_SIZE];
-
     /* a pipe has nothing to flush */
     if (fsync(p->fd) != 0 && errno != EINVAL && errno != EROFS) {
         return failed(p, err);
-    }
-    if (EVP_DigestFinal_ex(p->sha, seen, NULL) != 1) {
-        return vxc_error_set(err, VXC_ENOMEM, "cannot compute the SHA-256 of the snapshot");
-    }
-    if (memcmp(seen, sha256, sizeof seen) != 0 || memcmp(p->last, sha256, sizeof seen) != 0) {
-        return vxc_error_set(err, VXC_ECORRUPT,
-                             "checksum mismatch: the output differs from the node's snapshot; "
-                             "discard it and save again");
     }
     return drain(p, progress, err);
 }

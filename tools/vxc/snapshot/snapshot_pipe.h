@@ -7,20 +7,13 @@
 
 #include "storage/image/image.h"
 
-#include <openssl/evp.h>
-
-enum { VXC_SNAPSHOT_HASHED_NOT = VXC_IMAGE_SHA256_SIZE + 4 }; /* bytes at the end of an image */
-
 struct vxc_snapshot_pipe {
     const char *name; /* for messages; NULL = the destination is a file, not a stream */
     int fd;
     bool owns_fd;
     bool is_fifo;
     uint64_t written;
-    size_t step;     /* that surely does not block */
-    EVP_MD_CTX *sha; /* of all but the last bytes: */
-    uint8_t last[VXC_SNAPSHOT_HASHED_NOT];
-    size_t last_size;
+    size_t step; /* that surely does not block */
 };
 
 /* Opens `path` if it is a stream; "-" is standard output. Opening a FIFO waits for its reader.
@@ -30,12 +23,10 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
  * VXC_ECLOSED: the reader has exited. VXC_ENOSPC, VXC_EIO. */
 int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *pipe, const void *bytes, size_t size,
                             bool (*on_wait)(void *data), void *data, struct vxc_error *err);
-/* Call when all is written. Flushes a file, waits until the reader has emptied a pipe, and compares
- * what was written with the node's SHA-256. VXC_ECORRUPT, VXC_ECLOSED, VXC_ECANCELED, VXC_EIO,
- * VXC_ENOSPC. */
-int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
-                          const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
-                          const struct vxc_image_progress *progress, struct vxc_error *err);
+/* Call when all is written. Flushes a file, and waits until the reader has emptied a pipe.
+ * VXC_ECLOSED, VXC_ECANCELED, VXC_EIO, VXC_ENOSPC. */
+int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe, const struct vxc_image_progress *progress,
+                          struct vxc_error *err);
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *pipe);
 
 #endif

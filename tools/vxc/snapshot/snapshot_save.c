@@ -211,7 +211,7 @@ static int save(struct save *s, enum vxc_image_compression compression)
         s->local = true;
         s->code = s->path != NULL
                       ? vxc_image_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
-                      : vxc_snapshot_pipe_end(&s->pipe, s->download.sha256, &s->bar.hooks, &s->err);
+                      : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
     }
     vxc_aside_close(&s->aside);
     vxc_progress_end(&s->bar);
