@@ -36,6 +36,7 @@ static const struct {
     {"backup-keep", "scheduled backups"},
     {"backup-keep-daily", "scheduled backups"},
     {"backup-keep-weekly", "scheduled backups"},
+    {"backup-keep-min", "scheduled backups"},
 };
 
 /* ---- options ---- */

@@ -307,7 +307,8 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
     b->data = vxc_strdup(node->identity.path);
     b->policy = (struct vxc_backup_policy){.keep = options->backup_keep,
                                            .daily = options->backup_keep_daily,
-                                           .weekly = options->backup_keep_weekly};
+                                           .weekly = options->backup_keep_weekly,
+                                           .keep_min = options->backup_keep_min};
     b->folder = (struct vxc_backup_dir){.path = b->path, .history = &b->link.history, .lock = -1};
     b->view = (struct vxc_backup_view){.link = &b->link,
                                        .report = &b->report,

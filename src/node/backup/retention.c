@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/order.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +38,22 @@ struct plan {
     size_t count;
     struct periods days, weeks;
     uint64_t removed;
+    uint64_t needed_bytes; /* to free for the next backup */
 };
+
+/* The periods beyond those that the more frequent backups already cover, which is at least one. */
+static uint64_t further_periods(uint64_t periods, uint64_t covered)
+{
+    return periods - vxc_min_u64(periods, vxc_max_u64(covered, 1));
+}
+
+uint64_t vxc_backup_policy_files_max(const struct vxc_backup_policy *policy, uint64_t every_ms)
+{
+    const uint64_t days = policy->keep * every_ms / DAY_MS;
+
+    return policy->keep + further_periods(policy->daily, days) +
+           further_periods(policy->weekly, vxc_max_u64(days, policy->daily) / 7) + 1;
+}
 
 /* ---- selection ---- */
 
@@ -82,7 +98,40 @@ static bool claim_periods(struct plan *plan, uint64_t unix_ms)
     return is_daily || is_weekly;
 }
 
-/* Marks what has expired and returns how many. `with_next`: as if the next backup existed. */
+/* Whether the next backup would fit without the expired files. */
+static bool would_fit(const struct plan *plan)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < plan->count; i++) {
+        bytes += plan->entries[i].is_expired ? plan->entries[i].file->bytes : 0;
+    }
+    return bytes >= plan->needed_bytes ||
+           vxc_backup_dir_check_room(plan->retention->dir->path, plan->needed_bytes - bytes, 0,
+                                     "a backup", NULL) == 0;
+}
+
+/* Expires the oldest files until the next backup fits, and returns how many. The newest keep_min
+ * good ones that the policy keeps stay. */
+static size_t thin_out(struct plan *plan)
+{
+    const uint64_t keep_min = plan->retention->policy.keep_min;
+    size_t staying = 0;
+    size_t expired = 0;
+
+    for (uint64_t good = 0; good < keep_min && staying < plan->count; staying++) {
+        good +=
+            plan->entries[staying].kind == VXC_BACKUP_GOOD && !plan->entries[staying].is_expired;
+    }
+    for (size_t i = plan->count; keep_min != 0 && i > staying && !would_fit(plan); i--) {
+        expired += !plan->entries[i - 1].is_expired;
+        plan->entries[i - 1].is_expired = true;
+    }
+    return expired;
+}
+
+/* Marks what has expired and returns how many. `with_next`: as if the next backup existed, and had
+ * to fit. */
 static size_t select_expired(struct plan *plan, bool with_next)
 {
     const uint64_t keep = plan->retention->policy.keep;
@@ -105,7 +154,7 @@ static size_t select_expired(struct plan *plan, bool with_next)
         }
         expired += entry->is_expired;
     }
-    return expired;
+    return expired + (with_next ? thin_out(plan) : 0);
 }
 
 /* VXC_ECORRUPT: a file that was to stay is now marked as corrupt. */
@@ -234,30 +283,17 @@ int vxc_backup_retention_apply(const struct vxc_backup_retention *r, struct vxc_
     return rv;
 }
 
-/* Would so many bytes be free without the expired files? */
-static bool would_fit(const struct plan *plan, uint64_t needed_bytes)
-{
-    uint64_t bytes = 0;
-
-    for (size_t i = 0; i < plan->count; i++) {
-        bytes += plan->entries[i].is_expired ? plan->entries[i].file->bytes : 0;
-    }
-    return bytes >= needed_bytes ||
-           vxc_backup_dir_check_room(plan->retention->dir->path, needed_bytes - bytes, 0,
-                                     "a backup", NULL) == 0;
-}
-
 int vxc_backup_retention_free_space(const struct vxc_backup_retention *r, uint64_t needed_bytes,
                                     uint64_t *removed, struct vxc_error *err)
 {
     struct plan plan;
     int rv = apply(&plan, r, err);
 
+    plan.needed_bytes = needed_bytes;
     /* What the policy keeps today is given up only as a last resort, and not in vain. */
-    if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 &&
-        would_fit(&plan, needed_bytes)) {
+    if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 && would_fit(&plan)) {
         rv = decide(&plan, true, err);
-        if (rv == 0 && would_fit(&plan, needed_bytes)) {
+        if (rv == 0 && would_fit(&plan)) {
             rv = remove_expired(&plan, err);
         }
     }

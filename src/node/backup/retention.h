@@ -12,10 +12,14 @@
 
 /* A backup is kept if any rule selects it. Days and weeks without a backup do not count. */
 struct vxc_backup_policy {
-    uint64_t keep;   /* the newest ones; at least 1 */
-    uint64_t daily;  /* the newest one of each of so many days (UTC) */
-    uint64_t weekly; /* and of so many weeks, which begin on Monday */
+    uint64_t keep;     /* the newest ones; at least 1 */
+    uint64_t daily;    /* the newest one of each of so many days (UTC) */
+    uint64_t weekly;   /* and of so many weeks, which begin on Monday */
+    uint64_t keep_min; /* a full directory is thinned out down to so many; 0 = it is not */
 };
+
+/* How many files the policy needs space for at this interval, including the next one. */
+uint64_t vxc_backup_policy_files_max(const struct vxc_backup_policy *policy, uint64_t every_ms);
 
 struct vxc_backup_retention {
     const struct vxc_backup_dir *dir;
@@ -33,9 +37,9 @@ struct vxc_backup_retention {
 /* Removes what the policy does not keep. */
 int vxc_backup_retention_apply(const struct vxc_backup_retention *retention, struct vxc_error *err);
 
-/* For a full directory: applies the policy, and also removes what the next backup would expire if
- * `needed_bytes` are free as a result. The newest good backup always stays. *removed counts the
- * files. */
+/* For a full directory: applies the policy. If that removes nothing, it removes what the next
+ * backup would expire and then the oldest ones down to keep_min, but only if `needed_bytes` are
+ * free as a result. The newest good backup always stays. *removed counts the files. */
 int vxc_backup_retention_free_space(const struct vxc_backup_retention *retention,
                                     uint64_t needed_bytes, uint64_t *removed,
                                     struct vxc_error *err);

@@ -232,6 +232,65 @@ static void a_full_directory_keeps_the_newest_good_backup(void **state)
     assert_string_equal(free_space(s, 1), ".xxxx");
 }
 
+/* The disk is full: this program is linked with --wrap=vxc_backup_dir_check_room. */
+__typeof__(vxc_backup_dir_check_room) __wrap_vxc_backup_dir_check_room;
+
+int __wrap_vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
+                                     const char *what, struct vxc_error *err)
+{
+    (void)path;
+    return vxc_error_set(err, bytes + stay_free > 0 ? VXC_ENOSPC : 0, "%s", what);
+}
+
+/* Frees the space for that many backups. Their sizes differ by a few bytes. */
+static const char *free_files(struct scene *s, uint64_t count)
+{
+    struct vxc_backup_file newest;
+
+    assert_int_equal(vxc_backup_dir_newest(&s->f.dir, UINT64_MAX, &newest, &s->f.err), 0);
+    return free_space(s, count * newest.bytes - newest.bytes / 2);
+}
+
+static void thinning_removes_only_the_oldest_backups_that_are_in_the_way(void **state)
+{
+    struct scene *s = *state;
+
+    s->retention.policy = (struct vxc_backup_policy){.keep = 24, .daily = 7};
+    s->f.writer.origin++; /* of another cluster */
+    add(s, MONDAY - 2 * DAY);
+    s->f.writer.origin--;
+    add(s, MONDAY - DAY);
+    add_hourly(s, 5);
+    assert_string_equal(free_files(s, 1), "xxxxxxx");
+    s->retention.policy.keep_min = 2;
+    assert_string_equal(free_files(s, 5), "xxxxxxx"); /* it would not fit anyway */
+    assert_string_equal(free_files(s, 1), "x.xxxxx");
+    assert_string_equal(free_files(s, 3), "x....xx");
+    assert_string_equal(free_files(s, 1), "x....xx");
+}
+
+static void corrupt_backups_do_not_count_toward_the_minimum(void **state)
+{
+    struct scene *s = *state;
+
+    s->retention.policy = (struct vxc_backup_policy){.keep = 24, .keep_min = 2};
+    add_hourly(s, 5);
+    corrupt_backup(&s->f, s->names[3]);
+    corrupt_backup(&s->f, s->names[4]);
+    assert_string_equal(free_files(s, 2), "xxxxx");
+    assert_string_equal(free_files(s, 1), ".xxxx");
+}
+
+static void overlapping_rules_need_no_further_files(void **state)
+{
+    const struct vxc_backup_policy policy = {.keep = 24, .daily = 7, .weekly = 4};
+
+    (void)state;
+    assert_int_equal(vxc_backup_policy_files_max(&policy, HOUR), 24 + 6 + 3 + 1);
+    assert_int_equal(vxc_backup_policy_files_max(&policy, DAY), 24 + 0 + 1 + 1);
+    assert_int_equal(vxc_backup_policy_files_max(&(struct vxc_backup_policy){.keep = 1}, HOUR), 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -246,6 +305,9 @@ int main(void)
         TEST(a_node_that_went_back_to_a_copy_keeps_both_branches),
         TEST(a_full_directory_loses_what_the_next_backup_would_expire),
         TEST(a_full_directory_keeps_the_newest_good_backup),
+        TEST(thinning_removes_only_the_oldest_backups_that_are_in_the_way),
+        TEST(corrupt_backups_do_not_count_toward_the_minimum),
+        TEST(overlapping_rules_need_no_further_files),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
