@@ -1,6 +1,5 @@
 /* What the owner of a replica needs to know about remote standbys: standbys whose recorded site is
- * not the primary's. replica_remote.c replicates to them, and replica_retention.c keeps log for
- * them. */
+ * not the primary's. replica_remote.c replicates to them. */
 #ifndef VXC_CONSENSUS_REMOTE_H
 #define VXC_CONSENSUS_REMOTE_H
 
@@ -14,8 +13,5 @@ bool vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t i
 
 /* Whether this node is close to rejecting writes for lack of disk space. */
 bool vxc_replica_is_low_on_space(const struct vxc_replica *replica);
-
-/* Bytes of log that are kept only for remote standbys. */
-uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);
 
 #endif

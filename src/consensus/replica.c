@@ -240,13 +240,11 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
     return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
 }
 
-/* The trailing log for a new base. A small node or a nearly full disk keeps none. */
+/* The trailing log for a new base. A small node or a nearly full disk has no usual part. */
 static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
-    if (vxc_replica_keeps_log_short(replica)) {
-        return 0;
-    }
-    return vxc_max_u64(vxc_replica_trailing_bytes(replica),
+    return vxc_max_u64(vxc_replica_keeps_log_short(replica) ? 0
+                                                            : vxc_replica_trailing_bytes(replica),
                        vxc_replica_retention_bytes(replica, base_index));
 }
 
@@ -300,7 +298,7 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
     const struct vxc_log_base base = *vxc_log_base(log);
     uint64_t keep;
 
-    if (time_ms < replica->remote.release_ms || time_ms < replica->base_retry_ms ||
+    if (time_ms < replica->retention.release_ms || time_ms < replica->base_retry_ms ||
         replica->disk.hangs || vxc_log_is_compacting(log)) {
         return;
     }
@@ -308,7 +306,7 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
     if (replica->freeze.synced.index < base.index) {
         return;
     }
-    replica->remote.release_ms = time_ms + RELEASE_MS;
+    replica->retention.release_ms = time_ms + RELEASE_MS;
     keep = trailing_bytes(replica, base.index);
     if (keep == 0 && vxc_replica_follower_needs(replica, base.index)) {
         keep = vxc_replica_trailing_bytes(replica);
@@ -476,6 +474,7 @@ static int recover(struct vxc_replica *replica, struct vxc_error *err)
             rv = vxc_log_truncate(options->log, vxc_log_last_index(options->log), err);
         }
         replica->disk_only_index = vxc_log_last_index(options->log);
+        vxc_replica_init_retention(replica);
         if (state->configuration.size > 0 &&
             vxc_configuration_decode(state->configuration, &replica->committed) != 0) {
             return vxc_error_set(err, VXC_ECORRUPT,
@@ -626,8 +625,10 @@ static const char *role_name(const struct vxc_replica *replica)
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status)
 {
     const struct vxc_replica_options *options = &replica->options;
+    struct vxc_space disk = replica->space.disk;
     struct vxc_store_stats store;
 
+    disk.state.disk_free += disk.log_dropped; /* includes the retained log */
     vxc_store_stats(options->store, &store);
     *status = (struct vxc_replica_status){
         .role = role_name(replica),
@@ -652,8 +653,7 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .applies = replica->applies,
         .lacks_total = replica->lacks_total,
         .state_stalled_ms = replica->state_watch.hangs ? replica->state_watch.waiting_ms : 0,
-        .headroom_bytes =
-            replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
+        .headroom_bytes = replica->space.known ? vxc_space_headroom(&disk) : UINT64_MAX,
         .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,
         .is_limited_by_map =
             replica->space.known && vxc_space_is_limited_by_map(&replica->space.disk),

@@ -82,7 +82,8 @@ struct vxc_replica_options {
 
     uint64_t quota_bytes; /* of keys and values that a primary admits; 0 = no limit of its own */
 
-    uint64_t retention_bytes; /* of log kept for remote standbys (remote.h); 0 = none */
+    uint64_t retention_bytes; /* limit of the retained log (retention.h); 0 = none */
+    bool has_backups;         /* the log since the last backup is retained */
 
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
 

@@ -15,7 +15,7 @@
  *   replica_admission.c  input and results of the admission decision
  *   replica_space.c    disk space measurements, and followers without space
  *   replica_remote.c   replication to standbys in other sites
- *   replica_retention.c  the log that is kept for them
+ *   replica_retention.c  the log that is kept for members and backups
  *   replica_disk.c     a log or state file that hangs
  *   replica_lag.c      replication lag
  *   replica_epoch.c    messages of other epochs
@@ -37,6 +37,7 @@
 #include "consensus/read_index.h"
 #include "consensus/remote.h"
 #include "consensus/replica.h"
+#include "consensus/retention.h"
 #include "consensus/space.h"
 #include "consensus/stamp.h"
 #include "fsm/expiry.h"
@@ -203,7 +204,7 @@ struct vxc_replica_space {
     uint64_t reported_ms;  /* follower: when it last reported a full disk */
     uint64_t declined_index,
         declined_ms;        /* follower: the entry it does not store, and since when */
-    uint64_t retention_max; /* bytes that the disk can spare for remote standbys */
+    uint64_t retention_max; /* bytes that the disk can spare for retained log */
     uint64_t recycle_max;   /* and for dropped segments that wait to be recycled */
 };
 
@@ -235,8 +236,14 @@ struct vxc_replica_remote {
     uint32_t count;
     bool is_follower;                      /* this node is a standby of a primary in another site */
     uint64_t look_ms, configuration_index; /* these are looked up again then, or when it changes */
-    uint64_t retain_index;                 /* as the primary reported it; 0 = unknown */
-    uint64_t release_ms;                   /* when retained log is next checked for release */
+};
+
+struct vxc_replica_retention {
+    uint64_t members_index;   /* the oldest entry that a member needs, as the last primary knew */
+    uint64_t inherited_index; /* on a primary: assumed of members that have not responded to it */
+    uint64_t backup_index;    /* the last entry of the newest backup; UINT64_MAX = no backups */
+    uint64_t backup_space_bytes; /* to leave free for the next backup */
+    uint64_t release_ms;         /* when retained log is next checked for release */
 };
 
 struct vxc_replica_time {
@@ -335,6 +342,7 @@ struct vxc_replica {
     struct vxc_replica_admission admission;
     struct vxc_replica_space space;
     struct vxc_replica_remote remote;
+    struct vxc_replica_retention retention;
     struct vxc_disk_watch disk;
     /* who leads a term that cannot be stored while the disk hangs; 0 = nobody */
     uint64_t later_leader;
@@ -731,11 +739,13 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
 
 /* ---- replica_retention.c ---- */
 
-/* The oldest entry that a remote standby may need; 0 = unknown, UINT64_MAX = there is none. */
+void vxc_replica_init_retention(struct vxc_replica *replica);
+/* The oldest entry that is worth keeping for a member; 0 = a remote standby may need any. */
 uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
-/* Bytes of trailing log to keep for remote standbys, with the log's base at this index. */
+/* Bytes of trailing log to retain, with the log's base at this index. */
 uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
-/* Logs the remote standbys that the log has left behind. */
+/* Prepares for a change of the primary, and logs the remote standbys that the log has left
+ * behind. */
 void vxc_replica_check_retention(struct vxc_replica *replica);
 
 /* ---- replica_peers.c ---- */

@@ -107,7 +107,8 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     if (result->term != lag->term || result->nonce != lag->nonce || result->asked_ms > now_ms) {
         return;
     }
-    replica->remote.retain_index = result->retain_index;
+    /* A primary of release 0.4.0 or older sends UINT64_MAX if it has no remote standby. */
+    replica->retention.members_index = vxc_min_u64(result->retain_index, result->commit_index);
     round_trip_ms = now_ms - result->asked_ms;
     round_trip_ms = round_trip_ms > result->held_ms ? round_trip_ms - result->held_ms : 1;
     if (lag->round_trip_ms == 0 || round_trip_ms < lag->round_trip_ms) {

@@ -44,9 +44,6 @@ void vxc_replica_find_remote(struct vxc_replica *replica, uint64_t now_ms)
             r->standbys[r->count++] = newest.members[i].id;
         }
     }
-    if (r->count == 0 || replica->role == VXC_ENGINE_LEADER) {
-        r->retain_index = 0; /* what an earlier primary said would be outdated when it is needed */
-    }
     r->is_follower = !vxc_engine_is_voter(replica->engine) && replica->leader != 0 &&
                      is_in_other_site(replica, replica->leader);
 }

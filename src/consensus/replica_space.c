@@ -100,6 +100,13 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
+/* Segments that a small node retains are below the base already, so no commit would drop them. */
+static bool trims_early(const struct vxc_replica *replica, const struct vxc_log_stats *log)
+{
+    return vxc_replica_keeps_log_short(replica) &&
+           log->segments > 1 + (replica->space.tight ? 0 : log->segments_trailing);
+}
+
 static void measure(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
@@ -113,7 +120,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     vxc_log_stats(log, &stats);
     if (!s->known) {
         s->tight = stats.no_space;
-        s->trims_early = vxc_replica_keeps_log_short(replica) && stats.segments > 1;
+        s->trims_early = trims_early(replica, &stats);
         s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
         replica->freeze.disk_commit_bytes = UINT64_MAX;
         return;
@@ -122,8 +129,10 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log = stats.bytes_on_disk;
     s->disk.log_dropped = stats.bytes_dropped;
     s->disk.log_is_one_file = stats.no_space && stats.segments <= 1 && stats.bytes_dropped == 0;
+    /* The next compaction moves the base up to the last commit. */
     s->retention_max =
-        vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, vxc_log_base(log)->index));
+        vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, s->measured_index),
+                                replica->retention.backup_space_bytes);
     retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
@@ -132,7 +141,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
-    s->trims_early = vxc_replica_keeps_log_short(replica) && stats.segments > 1;
+    s->trims_early = trims_early(replica, &stats);
     s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
     if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {

@@ -174,11 +174,13 @@ static uint64_t log_headroom(const struct vxc_space *space)
     return vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
 }
 
-uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing)
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted)
 {
     const uint64_t unused = log_headroom(space);
 
-    return minus(unused + space->log_dropped + trailing, 2 * LOG_SEGMENTS * space->segment) / 2;
+    return minus(unused + space->log_dropped + trailing,
+                 2 * LOG_SEGMENTS * space->segment + wanted) /
+           2;
 }
 
 uint64_t vxc_space_recycle_max(const struct vxc_space *space)

@@ -73,9 +73,9 @@ uint64_t vxc_space_claimed(const struct vxc_space *space);
 /* Bytes of pages that one commit may write. */
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 
-/* Bytes of trailing log that may be retained for remote standbys, when the log has `trailing` bytes
- * of it now: half of the space that neither the state nor the rest of the log is about to need. */
-uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing);
+/* Bytes of trailing log that may be retained, when the log has `trailing` bytes of it now: half of
+ * the space that is left after the needs of the state, the rest of the log and `wanted` more. */
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted);
 
 /* Bytes of dropped segments that may wait to be recycled; 0 long before a write is refused. */
 uint64_t vxc_space_recycle_max(const struct vxc_space *space);

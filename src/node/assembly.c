@@ -249,6 +249,7 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .may_roll_back = vxc_node_held_format(n) != 0,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
+        .has_backups = n->backups != NULL,
         .data = n,
         .options_of = options_of,
         .on_result = on_result,

@@ -523,6 +523,7 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     stats->segment_size = log->segment_size_max;
     for (size_t i = 0; i < log->segment_count; i++) {
         stats->bytes_on_disk += log->segments[i]->size;
+        stats->segments_trailing += i > 0 && log->segments[i]->first_index <= log->base.index + 1;
     }
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
@@ -551,6 +552,16 @@ uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
     }
     return position_of(log, &ix->places[ix->place_count - 1]) -
            position_of(log, from != NULL ? from : &ix->places[0]);
+}
+
+uint64_t vxc_log_entry_bytes_after(const struct vxc_log *log, uint64_t index)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index > index; i--) {
+        bytes += log->segments[i - 1]->entry_bytes;
+    }
+    return bytes;
 }
 
 /* ---- a new base ---- */

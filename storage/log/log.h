@@ -196,10 +196,11 @@ struct vxc_log_stats {
     uint64_t bytes_on_disk;   /* of all segments */
     uint64_t bytes_dropped;   /* of others, which wait to be recycled or removed */
     uint64_t segments;
-    uint64_t segment_size;   /* bytes of a new one, once they have grown */
-    uint64_t units_total;    /* issued since open */
-    uint64_t recycled_total; /* segments, since open */
-    uint64_t flush_us_last;  /* issue → durable of the last unit */
+    uint64_t segments_trailing; /* of those, the ones that end at or below the base */
+    uint64_t segment_size;      /* bytes of a new one, once they have grown */
+    uint64_t units_total;       /* issued since open */
+    uint64_t recycled_total;    /* segments, since open */
+    uint64_t flush_us_last;     /* issue → durable of the last unit */
     uint64_t flush_us_max;
     uint64_t flush_us_recent;     /* the longest of the last VXC_LOG_RECENT_MS; what waits counts */
     struct vxc_latency flushes;   /* issue → durable, of all units */
@@ -216,6 +217,8 @@ bool vxc_log_base_was_repaired(const struct vxc_log *log);
 
 /* About how many bytes the entries behind index take. */
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index);
+/* The same without the padding of write units, and without the segment that holds `index`. */
+uint64_t vxc_log_entry_bytes_after(const struct vxc_log *log, uint64_t index);
 
 /* Aborts unless a writable log is consistent. `step` is for vxc_scan_is_due(). */
 void vxc_log_invariant(const struct vxc_log *log, uint64_t step);

@@ -49,12 +49,13 @@ struct log_segment {
     uint64_t first_index; /* of its first live entry; lowered by truncation */
     uint32_t first_chain; /* CRC of the record before that one */
     uint64_t first_sequence;
-    uint64_t start;  /* bytes used in the segments before it, from an arbitrary origin */
-    uint64_t offset; /* where the next unit goes */
-    int fd;          /* open for writing; -1 once it is full and durable */
-    bool active;     /* its name is durable: units may be written to it */
-    bool activating; /* the job is running */
-    bool named;      /* the job has got as far as the name */
+    uint64_t start;       /* bytes used in the segments before it, from an arbitrary origin */
+    uint64_t offset;      /* where the next unit goes */
+    uint64_t entry_bytes; /* of its records, including truncated ones */
+    int fd;               /* open for writing; -1 once it is full and durable */
+    bool active;          /* its name is durable: units may be written to it */
+    bool activating;      /* the job is running */
+    bool named;           /* the job has got as far as the name */
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;
     struct vxc_log_segment_header header; /* to be written by the activation job */

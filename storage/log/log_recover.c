@@ -407,6 +407,7 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
         apply_truncation(log, &h);
     } else if (h.kind == VXC_LOG_UNIT_ENTRIES) {
         vxc_log_index_place(&log->index, h.first_index, segment->number, offset);
+        segment->entry_bytes += h.body_size;
         log->last_index += h.count;
         log->last_term = term;
         log->last_chain = chain;

@@ -204,6 +204,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
     if (unit->count > 0) {
         log->issued_index = unit->first_index + unit->count - 1;
         vxc_log_index_place(&log->index, unit->first_index, segment->number, segment->offset);
+        segment->entry_bytes += header.body_size;
         learn_capacity(log, unit->size);
     }
     segment->offset += size;

@@ -118,6 +118,13 @@ reports_memory_and_slow_disk() {
     jq -e '.well[], .findings[] | select(.check == "room") | .what | test("enough for .* at the average growth rate")' <<<"$report"
 }
 
+@test "retained log counts as free space" {
+    mkdir -p disk/log
+    truncate -s 10T disk/log/segment
+    report=$(vxc -o json doctor --data disk) || true
+    jq -e '.well[] | select(.check == "room") | .what | test("^[0-9]{2,} TiB free")' <<<"$report"
+}
+
 @test "limits of the shell, and of the process where one runs" {
     mkdir disk
     (ulimit -n 1000 && ulimit -f 2000000 && ulimit -v 40000000 && vxc -o json doctor --data disk >one) || true

@@ -44,6 +44,8 @@ has_backups() { # DIRECTORY COUNT
     kill_nodes 1 2
     eventually_exits 0 'next steps' vxc site failover c --yes
     cli_wait_until has_backups shared 2
+    eventually_prints 0 '.recovery.reaches_backup and .recovery.backup_index > .last_failover.index' \
+        vxc -e "$(address 3)" status -o json
 }
 
 @test "a backup that was lost with the old site is not reported" {

@@ -582,7 +582,8 @@ def thin_link(t):
 
 def leave_behind(t, node):
     """Kills the node, and writes until the primary has compacted what it lacks."""
-    behind = t.cluster.status_of(t.cluster.primary())["last_index"] + 1000  # more than it may still get before it is killed
+    # more than it may still get before it is killed
+    behind = t.cluster.status_of(t.cluster.primary())["last_index"] + 1000
     node.kill()
     imports = 0
     while t.cluster.status_of(t.cluster.primary())["log_first_index"] <= behind and imports < 40:
@@ -591,7 +592,7 @@ def leave_behind(t, node):
     t.check("the log has gone on", imports < 40, "%d times 32 MB" % imports)
 
 
-@scenario(10, "install", options=["--rate", "400"])
+@scenario(10, "install", options=["--rate", "400"], node_options=["--log-retention", "0"])
 def left_behind(t):
     """A backup is down until the log has gone on without it; the image that it needs then is interrupted."""
     node = t.random.choice(t.cluster.others(t.cluster.primary()))
@@ -641,7 +642,7 @@ def power_cut(t):
             "%d cuts of %d nodes, %d files kept" % (cuts, t.cluster.count, kept))
 
 
-@scenario(10, "disk", disk_mib=1500, options=["--rate", "400"])
+@scenario(10, "disk", disk_mib=1500, options=["--rate", "400"], node_options=["--log-retention", "0"])
 def power_cut_in_transfer(t):
     """The receiver of a snapshot loses power in the middle of it, then the sender, then both."""
     node = t.random.choice(t.cluster.others(t.cluster.primary()))

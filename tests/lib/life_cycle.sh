@@ -37,7 +37,7 @@ life_cycle() {
     # The members verify their state, and start with an empty row cache.
     stops 1 2 3
     mkdir "$work/backups"
-    options+=(--backup "$work/backups")
+    options+=(--backup "$work/backups" --log-retention 0) # so that member 3 will need a snapshot
     member_start 1 "${options[@]}" --admin "127.0.0.1:${member_ports[4]}"
     member_start 2 "${options[@]}"
     member_start 3 "${options[@]}"

@@ -3,7 +3,7 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c history.c epochs.c lag.c beliefs.c ordering.c pipeline.c table_seed.c tcp.c
-    replay.c
+    replay.c retention.c
     leases/faults.c leases/scenario.c limited/scenario.c limited/tenant.c space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c

@@ -20,6 +20,7 @@
 #include "images.h"
 #include "lag.h"
 #include "members.h"
+#include "retention.h"
 #include "sites/sites.h"
 #include "space/space.h"
 #include "storage/disk/capacity.h"
@@ -123,6 +124,7 @@ bool node_run(struct node *node, void (*work)(struct node *node, void *data), vo
     }
     node_current = node;
     work(node, data);
+    retention_back_up(node);
     check_invariants(node);
     node_current = NULL;
     return true;
@@ -149,6 +151,9 @@ int __wrap_vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_ba
         node_current = NULL; /* the witness uses neither the node's heap nor its disk */
         witness_look(node->world, node);
         node_current = node;
+    }
+    if (node->replica != NULL) {
+        retention_check(node, base->index, trailing_bytes);
     }
     return __real_vxc_log_begin_compaction(log, base, trailing_bytes, err);
 }
@@ -451,6 +456,7 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     node->freeze_idle_ms = freezes[sim_draw(&node->chance, 4)];
     node->sync_log_bytes = logs[sim_draw(&node->chance, 3)];
     node->trailing_bytes = logs[sim_draw(&node->chance, 3)];
+    retention_configure(node);
     node->turn_at_ns = UINT64_MAX;
     (void)snprintf(node->address, sizeof node->address, "node-%" PRIu64 ":1", id);
     (void)snprintf(node->folder, sizeof node->folder, "%s/%" PRIu64, sim_world->folder, id);
@@ -646,6 +652,7 @@ static int start_replica(struct node *node, struct vxc_error *err)
                               ? 0
                               : node->trailing_bytes / (node->world->sites != NULL ? 4 : 64),
         .retention_bytes = node->retention_bytes,
+        .has_backups = node->has_backups,
         .budget = budget_of(node),
         .apply_work = work_limit(node, 1),
         .sites = true,
@@ -675,6 +682,7 @@ static int start_replica(struct node *node, struct vxc_error *err)
     }
     vxc_founding_configure(&node->founding, &initial, &options);
     node->installer = (struct vxc_installer){0};
+    node->backup_index = 0;
     rv = vxc_replica_start(&options, &node->replica, err);
     if (rv == 0) {
         vxc_gateway_set_replica(node->gateway, node->replica, node->fsm);

@@ -91,6 +91,8 @@ struct node {
     unsigned flush_us;         /* how long its disk takes for a write, about */
     uint32_t freeze_idle_ms;   /* of the replica: some are eager, some lazy */
     uint64_t sync_log_bytes, trailing_bytes, retention_bytes;
+    bool has_backups;
+    uint64_t backup_index; /* as its replica knows it */
     struct vxc_log_device *device;
     struct vxc_log *log;
     struct vxc_vote_file *vote;

@@ -25,6 +25,7 @@
  *              tests/unit/fsm; a failover can fork it
  *   epochs.c   what must hold between the epochs that failovers start
  *   lag.c      what must hold of a reported replication lag
+ *   retention.c  what a compaction of the log must keep
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
  *   beliefs.c  what must hold of the locks and errors that clients report

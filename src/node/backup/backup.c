@@ -13,9 +13,11 @@
 #include "base/order.h"
 #include "base/path.h"
 #include "base/thread.h"
+#include "consensus/retention.h"
 #include "node/node_internal.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -104,11 +106,54 @@ static bool free_space(struct vxc_backups *b, uint64_t bytes)
     const struct vxc_backup_retention retention =
         retention_of(b, b->view.stats.applied_index, &progress);
     uint64_t removed;
+    char text[sizeof "files= needed_bytes=" + 2 * sizeof "18446744073709551615"];
 
     vxc_backup_report_ask(&b->report);
     (void)vxc_backup_retention_free_space(&retention, bytes, &removed, NULL);
     vxc_backup_report_answer(&b->report);
+    if (removed > 0) {
+        (void)snprintf(text, sizeof text, "files=%" PRIu64 " needed_bytes=%" PRIu64, removed,
+                       bytes);
+        vxc_backup_link_log(&b->link, VXC_LOGGED_BACKUPS_THINNED, text);
+    }
     return removed > 0;
+}
+
+/* On the data disk, the retained log is given up before any backup is. Returns 0 if the next
+ * attempt can start, VXC_EBUSY if it must wait for the log, and VXC_ENOSPC. */
+static int find_space(struct vxc_backups *b, uint64_t bytes)
+{
+    struct vxc_node_stats stats;
+    uint64_t log_bytes = 0;
+    bool is_beside, log_suffices;
+
+    vxc_backup_report_ask(&b->report);
+    is_beside = vxc_backup_dir_is_beside(b->folder.path, b->data);
+    vxc_backup_report_answer(&b->report);
+    if (is_beside && vxc_backup_link_stats(&b->link, &stats, NULL) == 0) {
+        log_bytes = vxc_min_u64(b->link.reclaimable_log_bytes, bytes);
+    }
+    log_suffices = log_bytes > 0 &&
+                   vxc_backup_dir_check_room(b->data, bytes - log_bytes, 0, "a backup", NULL) == 0;
+    if (log_suffices) {
+        atomic_store(&b->link.space_bytes, bytes);
+        return VXC_EBUSY;
+    }
+    return free_space(b, bytes - log_bytes) ? 0 : VXC_ENOSPC;
+}
+
+static void measure_capacity(struct vxc_backups *b)
+{
+    uint64_t bytes;
+
+    vxc_backup_report_ask(&b->report);
+    bytes = vxc_backup_dir_capacity(&b->folder);
+    if (bytes != UINT64_MAX && vxc_backup_dir_is_beside(b->folder.path, b->data)) {
+        bytes += b->link.reclaimable_log_bytes;
+        bytes -= vxc_min_u64(bytes, vxc_backup_dir_reserve(b->data));
+    }
+    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_capacity(&b->report, bytes);
 }
 
 /* The size of the last backup, unless the state has shrunk since. */
@@ -134,11 +179,13 @@ static int make(struct vxc_backups *b, struct vxc_error *err)
 
     do {
         rv = vxc_backup_make(&job, &made, err);
-    } while (rv == VXC_ENOSPC && job.space_bytes != 0 && free_space(b, job.space_bytes));
+    } while (rv == VXC_ENOSPC && job.space_bytes != 0 &&
+             (rv = find_space(b, job.space_bytes)) == 0);
     b->needed_bytes = job.needed_bytes;
     if (rv != 0) {
         return rv;
     }
+    atomic_store(&b->link.space_bytes, 0);
     vxc_backup_view_made(&b->view, &made);
     vxc_backup_dir_write_name(&b->folder, made.unix_ms, made.index, name);
     vxc_backup_report_made(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
@@ -230,6 +277,7 @@ static uint64_t turn(struct vxc_backups *b)
         settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
         if (rv == 0) {
             vxc_backup_report_success(&b->report, VXC_BACKUP_TROUBLE_DIRECTORY);
+            measure_capacity(b);
         }
     }
     if (rv == 0 && vxc_backup_view_wait_ms(view) == 0) {
@@ -367,9 +415,14 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
 /* A failover also ends with a configuration entry. */
 void vxc_backups_turn(struct vxc_backups *b)
 {
-    const struct vxc_replica *replica = b != NULL ? b->link.node->replica : NULL;
+    struct vxc_replica *replica = b != NULL ? b->link.node->replica : NULL;
 
-    if (replica != NULL && b->configuration_index != vxc_replica_configuration_index(replica)) {
+    if (replica == NULL) {
+        return;
+    }
+    vxc_replica_set_backup(replica, atomic_load(&b->link.last_index),
+                           atomic_load(&b->link.space_bytes));
+    if (b->configuration_index != vxc_replica_configuration_index(replica)) {
         b->configuration_index = vxc_replica_configuration_index(replica);
         vxc_backup_link_signal_change(&b->link);
     }
@@ -413,5 +466,6 @@ void vxc_node_backup_status(const struct vxc_node *node, struct vxc_backup_statu
     *status = (struct vxc_backup_status){0};
     if (node->backups != NULL) {
         vxc_backup_report_look(&node->backups->report, status);
+        status->files_max = vxc_backup_policy_files_max(&node->backups->policy, status->every_ms);
     }
 }

@@ -4,6 +4,7 @@
 #include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "storage/disk/capacity.h"
 #include "storage/image/aside.h"
 #include "storage/image/image.h"
 
@@ -356,6 +357,20 @@ uint64_t vxc_backup_dir_reserve(const char *data)
     }
     part = (uint64_t)fs.f_blocks * fs.f_frsize / 20;
     return part < RESERVE_MIN ? RESERVE_MIN : part > RESERVE_MAX ? RESERVE_MAX : part;
+}
+
+uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *folder)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(folder->path);
+    struct vxc_backup_list list;
+    const int rv = vxc_backup_dir_list(folder, &list, NULL);
+    uint64_t bytes = disk.free;
+
+    for (size_t i = 0; i < list.count; i++) {
+        bytes += list.files[i].bytes;
+    }
+    vxc_free(list.files);
+    return rv == 0 && disk.total != 0 ? bytes : UINT64_MAX;
 }
 
 bool vxc_backup_dir_is_beside(const char *path, const char *data)

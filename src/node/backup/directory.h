@@ -82,6 +82,8 @@ int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_fr
                               const char *what, struct vxc_error *err);
 /* What has to stay free on the disk of a node's data: a twentieth of it, within bounds. */
 uint64_t vxc_backup_dir_reserve(const char *data);
+/* The free bytes plus those in the files of this cluster; UINT64_MAX if that is unknown. */
+uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *folder);
 /* Do they lie on one file system? */
 bool vxc_backup_dir_is_beside(const char *path, const char *data);
 

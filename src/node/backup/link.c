@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/thread.h"
+#include "consensus/retention.h"
 #include "node/node_internal.h"
 
 #include <string.h>
@@ -25,6 +26,9 @@ static void gather_stats(void *data)
         return;
     }
     vxc_node_gather(link->node, &link->stats);
+    link->reclaimable_log_bytes = vxc_node_has_replica(link->node)
+                                      ? vxc_replica_reclaimable_log_bytes(link->node->replica)
+                                      : 0;
     link->code = vxc_backup_history_gather(&link->history, link->node);
     vxc_backup_membership_gather(&link->membership, link->node);
 }

@@ -23,9 +23,12 @@ struct vxc_backup_link {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool has_change; /* of the members, since the last wait for one; under the lock */
+    /* Written by the worker, for vxc_replica_set_backup(). */
+    _Atomic uint64_t last_index, space_bytes;
     /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
     int code;
     struct vxc_node_stats stats;
+    uint64_t reclaimable_log_bytes;
     struct vxc_backup_history history;
     struct vxc_backup_membership membership;
 };

@@ -66,6 +66,15 @@ void vxc_backup_report_newest(struct vxc_backup_report *r, const struct vxc_back
     (void)pthread_mutex_lock(&r->lock);
     r->seen.last_unix_ms = newest->unix_ms;
     r->seen.last_bytes = newest->bytes;
+    r->seen.last_index = newest->index;
+    (void)pthread_mutex_unlock(&r->lock);
+    atomic_store(&r->link->last_index, newest->index);
+}
+
+void vxc_backup_report_capacity(struct vxc_backup_report *r, uint64_t bytes)
+{
+    (void)pthread_mutex_lock(&r->lock);
+    r->seen.capacity_bytes = bytes;
     (void)pthread_mutex_unlock(&r->lock);
 }
 
@@ -144,7 +153,8 @@ static void *watch(void *data)
 void vxc_backup_report_init(struct vxc_backup_report *r, struct vxc_backup_link *link,
                             const char *path, uint64_t every_ms)
 {
-    *r = (struct vxc_backup_report){.link = link, .path = path, .seen = {.every_ms = every_ms}};
+    *r = (struct vxc_backup_report){
+        .link = link, .path = path, .seen = {.every_ms = every_ms, .capacity_bytes = UINT64_MAX}};
     (void)pthread_mutex_init(&r->lock, NULL); /* cannot fail on Linux */
 }
 

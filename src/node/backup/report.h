@@ -52,6 +52,7 @@ void vxc_backup_report_failure(struct vxc_backup_report *report, enum vxc_backup
 void vxc_backup_report_success(struct vxc_backup_report *report, enum vxc_backup_trouble trouble);
 void vxc_backup_report_newest(struct vxc_backup_report *report,
                               const struct vxc_backup_record *newest);
+void vxc_backup_report_capacity(struct vxc_backup_report *report, uint64_t bytes);
 void vxc_backup_report_made(struct vxc_backup_report *report, const char *name,
                             const struct vxc_backup_record *made, uint64_t took_ms);
 void vxc_backup_report_look(struct vxc_backup_report *report, struct vxc_backup_status *seen);

@@ -24,6 +24,17 @@ static const struct vxc_backup_record *newest_of(const struct vxc_backup_view *s
                : &s->found;
 }
 
+/* The log of a new epoch may not continue a backup of an earlier one. */
+static void report_newest(const struct vxc_backup_view *s)
+{
+    struct vxc_backup_record newest = *newest_of(s);
+
+    if (vxc_backup_predates_failover(&s->membership, newest.node_id, newest.index)) {
+        newest.index = 0;
+    }
+    vxc_backup_report_newest(s->report, &newest);
+}
+
 /* ---- the members ---- */
 
 static uint32_t read_place(const struct vxc_backup_view *s, struct vxc_rows rows)
@@ -97,7 +108,7 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     }
     rv = rv != 0 ? rv : ask_place(s, client, err);
     vxc_local_client_close(client);
-    vxc_backup_report_newest(s->report, newest_of(s));
+    report_newest(s);
     return rv;
 }
 
@@ -117,7 +128,7 @@ int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
                                               .bytes = file.bytes,
                                               .index = file.index,
                                               .node_id = file.node_id};
-        vxc_backup_report_newest(s->report, newest_of(s));
+        report_newest(s);
     }
     return rv;
 }
@@ -126,7 +137,7 @@ void vxc_backup_view_made(struct vxc_backup_view *s, const struct vxc_backup_rec
 {
     s->watched_ms = vxc_clock_now_ms();
     s->found = *made;
-    vxc_backup_report_newest(s->report, newest_of(s));
+    report_newest(s);
 }
 
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)

@@ -127,6 +127,7 @@ void vxc_health_end(struct vxc_node *node); /* one that was not begun is fine */
 struct vxc_health_volume {
     uint64_t free_bytes, total_bytes; /* for this user; 0 = not known */
 };
-struct vxc_health_volume vxc_health_volume(const char *path);
+/* Of the data directory. Log that is released when space is needed counts as free. */
+struct vxc_health_volume vxc_health_volume(const struct vxc_node *node);
 
 #endif

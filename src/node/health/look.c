@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "base/machine.h"
+#include "consensus/retention.h"
 #include "gateway/limit.h"
 #include "node/node_internal.h"
 #include "node/site.h"
@@ -14,13 +15,17 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-struct vxc_health_volume vxc_health_volume(const char *path)
+struct vxc_health_volume vxc_health_volume(const struct vxc_node *n)
 {
     struct statvfs fs;
 
-    return statvfs(path, &fs) == 0 ? (struct vxc_health_volume){(uint64_t)fs.f_bavail * fs.f_frsize,
-                                                                (uint64_t)fs.f_blocks * fs.f_frsize}
-                                   : (struct vxc_health_volume){0};
+    if (statvfs(n->identity.path, &fs) != 0) {
+        return (struct vxc_health_volume){0};
+    }
+    return (struct vxc_health_volume){
+        .free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize +
+                      (vxc_node_has_replica(n) ? vxc_replica_reclaimable_log_bytes(n->replica) : 0),
+        .total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize};
 }
 
 void vxc_health_end(struct vxc_node *n)
@@ -212,7 +217,7 @@ static void look(void *data)
         sight.reader_name = program;
     }
     if (health->is_disk_local || sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
-        const struct vxc_health_volume volume = vxc_health_volume(n->identity.path);
+        const struct vxc_health_volume volume = vxc_health_volume(n);
 
         sight.free_bytes = volume.free_bytes;
         sight.volume_bytes = health->is_disk_local ? volume.total_bytes : 0;

@@ -1,6 +1,6 @@
 /* The status of a node as one JSON object: who it is, where it stands, and how full everything is.
  */
-#include "consensus/remote.h"
+#include "consensus/retention.h"
 #include "fsm/expiry.h"
 #include "fsm/reclaim.h"
 #include "node/node_internal.h"
@@ -27,7 +27,7 @@ struct replicated {
     uint64_t expired_rows;
     uint64_t reclaimable_rows;
     const struct vxc_failover *last_failover;
-    uint64_t epoch, lag_ms, retained_bytes;
+    uint64_t epoch, lag_ms, retained_bytes, remote_retained_bytes;
     enum vxc_admission write; /* what would become of an ordinary one */
     unsigned format;
     bool is_primary;
@@ -54,6 +54,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     r->epoch = vxc_replica_epoch(n->replica);
     r->lag_ms = vxc_replica_lag_ms(n->replica);
     r->retained_bytes = vxc_replica_retained_bytes(n->replica);
+    r->remote_retained_bytes = vxc_replica_remote_retained_bytes(n->replica);
     r->write = vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES);
     r->expired_rows = vxc_fsm_expired_rows(n->fsm);
     r->reclaimable_rows = vxc_fsm_reclaimable_rows(n->fsm);
@@ -369,7 +370,7 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
 {
     const struct vxc_health *health = n->health;
     const uint64_t now_ms = vxc_clock_ms(n->clock);
-    const struct vxc_health_volume volume = vxc_health_volume(n->identity.path);
+    const struct vxc_health_volume volume = vxc_health_volume(n);
     struct vxc_log_stats log;
     char trouble[128] = "";
 
@@ -460,7 +461,7 @@ static void put_wan(struct writer *w, const struct vxc_node *n, const struct rep
     open_object(w, "wan");
     number(w, "append_raw_bytes_total", wan.append_raw_bytes_total);
     number(w, "append_sent_bytes_total", wan.append_sent_bytes_total);
-    number(w, "log_retained_bytes", r->retained_bytes);
+    number(w, "log_retained_bytes", r->remote_retained_bytes);
     number(w, "log_retention_bytes", n->options.log_retention_mib * VXC_MIB);
     close_object(w);
 }
@@ -498,12 +499,13 @@ static void put_state(struct writer *w, const struct vxc_node_stats *s)
 }
 
 static void put_storage(struct writer *w, const struct vxc_node_stats *s,
-                        const struct vxc_store_stats *store, const struct vxc_table_stats *table)
+                        const struct replicated *r)
 {
     open_object(w, "log");
     text(w, "io", s->log_io);
     number(w, "segments", s->log_segments);
     number(w, "bytes", s->log_bytes);
+    number(w, "retained_bytes", r->retained_bytes);
     number(w, "units_total", s->log_units_total);
     number(w, "flush_us_last", s->flush_us_last);
     number(w, "flush_us_max", s->flush_us_max);
@@ -514,8 +516,8 @@ static void put_storage(struct writer *w, const struct vxc_node_stats *s,
     number(w, "commit_us_last", s->lmdb_commit_us_last);
     number(w, "commit_us_max", s->lmdb_commit_us_max);
     number(w, "file_bytes", s->lmdb_bytes);
-    number(w, "free_bytes", store->free_bytes);
-    number(w, "compactions_total", store->compactions_total);
+    number(w, "free_bytes", r->store.free_bytes);
+    number(w, "compactions_total", r->store.compactions_total);
     number(w, "pinned_bytes", s->lmdb_pinned_bytes);
     number(w, "pinned_by_pid", s->lmdb_pinned_by_pid);
     truth(w, "no_space", s->lmdb_no_space);
@@ -526,8 +528,8 @@ static void put_storage(struct writer *w, const struct vxc_node_stats *s,
     number(w, "frozen_rows", s->frozen_rows);
     number(w, "hits_total", s->cache_hits_total);
     number(w, "misses_total", s->cache_misses_total);
-    number(w, "stalls_total", table->stalls_total);
-    number(w, "stalled_us_total", table->stalled_us_total);
+    number(w, "stalls_total", r->table.stalls_total);
+    number(w, "stalled_us_total", r->table.stalled_us_total);
     close_object(w);
 }
 
@@ -599,6 +601,22 @@ static void put_fullest_limit(struct writer *w, const struct vxc_node *n)
     }
 }
 
+/* Whether the last backup and this member's log can give the state at any later point. */
+static void put_recovery(struct writer *w, const struct vxc_node *n,
+                         const struct vxc_backup_status *backup)
+{
+    const uint64_t index = backup->last_index;
+    const bool reaches = index != 0 && vxc_log_first_index(n->log) <= index + 1 &&
+                         index <= vxc_log_last_index(n->log);
+
+    open_object(w, "recovery");
+    number(w, "log_first_index", vxc_log_first_index(n->log));
+    number(w, "backup_index", index);
+    truth(w, "reaches_backup", reaches);
+    optional(w, "since_unix_ms", reaches ? backup->last_unix_ms : UINT64_MAX);
+    close_object(w);
+}
+
 static void put_backup(struct writer *w, const struct vxc_node *n)
 {
     struct vxc_backup_status backup;
@@ -614,7 +632,10 @@ static void put_backup(struct writer *w, const struct vxc_node *n)
     number(w, "made_total", backup.made_total);
     number(w, "failed_total", backup.failed_total);
     text(w, "trouble", backup.trouble);
+    optional(w, "capacity_bytes", backup.capacity_bytes);
+    number(w, "retention_bytes", backup.last_bytes * backup.files_max);
     close_object(w);
+    put_recovery(w, n, &backup);
 }
 
 void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
@@ -644,7 +665,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_state(&w, &stats);
     number(&w, "expiry_backlog", r.expired_rows);
     number(&w, "reclaimable_rows", r.reclaimable_rows);
-    put_storage(&w, &stats, &r.store, &r.table);
+    put_storage(&w, &stats, &r);
     put_bounds(&w, n, &stats, &r);
     put_fullest_limit(&w, n);
     put_latencies(&w, n, &r);

@@ -36,6 +36,8 @@ first=$(backups)
 restore_and_start
 second() { comm -13 <(echo "$first") <(backups); }
 wait_until "$hang_seconds" has_saved 1 || give_up 'the second restore makes backups'
+can_recover() { [ "$(member_value "$1" recovery.reaches_backup)" = true ]; }
+for id in 1 2; do check "the log of member $id reaches them" wait_until "$hang_seconds" can_recover "$id"; done
 check 'vxc check reports them' wait_until "$hang_seconds" reports '[+] backup: '
 for id in 1 2; do member_kill "$id"; done
 newest=$(second | tail -n 1)

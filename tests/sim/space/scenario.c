@@ -1,5 +1,6 @@
 #include "space.h"
 
+#include "consensus/retention.h"
 #include "sim/pipeline.h"
 #include "writer.h"
 
@@ -14,7 +15,8 @@ enum {
     HEADROOM_TOLERANCE = 2 * VXC_MIB, /* the free list, and one step of the preallocation */
     OVERWRITE_SIZE = 100000,
     OVERWRITTEN_KEYS = 20,
-    OVERWRITES = 900, /* more than the log has space for */
+    OVERWRITES = 900,         /* more than the log has space for */
+    RETENTION_DISK_MIB = 400, /* more, so that the log of all overwrites is retained */
 };
 
 /* ---- the environment ---- */
@@ -47,6 +49,7 @@ static void start_nodes(struct world *world)
         node->disk.size = size;
         node->disk.page_size = page_size;
         node->sync_log_bytes = node->trailing_bytes = node->freeze_idle_ms = 0; /* the defaults */
+        node->retention_bytes = UINT64_MAX;
         node_boot(node);
         on_reclaim(world, node, 0);
     }
@@ -195,6 +198,36 @@ static void check_emptied(struct space_run *space, uint64_t new_headroom)
     put_and_remove(space, VXC_VALUE_SIZE_MAX / 4);
 }
 
+/* On larger disks, the log since a backup grows until another program takes all free space. */
+static void yield_retained_log(struct space_run *space)
+{
+    struct world *world = space->world;
+
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        world->nodes[id].disk.size += RETENTION_DISK_MIB * VXC_MIB;
+        vxc_replica_set_backup(world->nodes[id].replica, 0, 0);
+    }
+    overwrite(space);
+    (void)headroom(space);
+    if (vxc_replica_retained_bytes(writer_await_primary(space)->replica) == 0) {
+        sim_violation(world, "space: no log is retained for the backup");
+    }
+    space->phase = "giving up retained log";
+    set_foreign_files(world, true);
+    space->may_reject = true;
+    space->was_rejected = false;
+    for (uint64_t key = 0; key < OVERWRITES / 3 && !space->was_rejected; key++) {
+        writer_send(space, VXC_OP_MAP_PUT, OVERWRITTEN_KEYS + key, OVERWRITE_SIZE);
+    }
+    for (uint64_t id = 1; space->was_rejected && id <= world->options.nodes; id++) {
+        if (vxc_replica_retained_bytes(world->nodes[id].replica) != 0) {
+            sim_violation(world, "space: a write is rejected while node %" PRIu64 " retains log",
+                          id);
+        }
+    }
+    writer_drain(space);
+}
+
 void space_run(struct world *world)
 {
     static struct space_run space;
@@ -230,6 +263,9 @@ void space_run(struct world *world)
     pipeline_await_recovery(world);
     pipeline_stop(world);
     check_emptied(&space, new_headroom);
+    if (world->seed % 2 == 0) {
+        yield_retained_log(&space);
+    }
 }
 
 bool space_is_covered(const struct sim_counts *counts)

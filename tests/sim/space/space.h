@@ -5,7 +5,8 @@
  *
  *   - a full node restarts with all acknowledged writes, and accepts and commits every delete;
  *   - a write that needs only a commit or a truncation is not rejected, and does not wait forever;
- *   - an emptied node has the headroom of a new one, and accepts large values. */
+ *   - an emptied node has the headroom of a new one, and accepts large values;
+ *   - retained log is given up before a write is rejected. */
 #ifndef VXC_TESTS_SIM_SPACE_SPACE_H
 #define VXC_TESTS_SIM_SPACE_SPACE_H
 

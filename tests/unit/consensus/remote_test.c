@@ -1,8 +1,10 @@
-/* A standby in another site: the log that is retained for it, and what is sent to it. */
+/* The log that is retained for members and backups, and what is sent to a standby in another
+ * site. */
 #include "cluster.h"
 
 #include "base/site.h"
 #include "consensus/remote.h"
+#include "consensus/retention.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -145,7 +147,7 @@ static void beyond_the_limit_the_standby_gets_a_snapshot(void **state)
     cluster_destroy(&c);
 }
 
-static void nothing_is_retained_for_a_local_standby(void **state)
+static void nothing_is_retained_for_a_local_member_if_a_snapshot_is_smaller(void **state)
 {
     struct cluster c;
 
@@ -154,6 +156,132 @@ static void nothing_is_retained_for_a_local_standby(void **state)
     crash(&c, STANDBY);
     write_segments(&c, 4);
     assert_retained(&c, 0, 0);
+    cluster_destroy(&c);
+}
+
+/* Each write takes a block of log for a few bytes. */
+static void write_small_entries(struct cluster *c, int segments)
+{
+    for (int i = 0; i < segments * SEGMENT / (int)VXC_LOG_BLOCK_SIZE; i++) {
+        put(c, primary(c), "small", "v");
+    }
+    turns(c, 100);
+}
+
+/* The log takes much more disk space than the state, but less traffic. */
+static void an_absent_member_catches_up_from_the_log_across_elections(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "default");
+    write_segments(&c, 3); /* the member's position is not the start of the log */
+    crash(&c, STANDBY);
+    for (int round = 0; round < 3; round++) {
+        const uint64_t id = primary(&c);
+
+        write_small_entries(&c, 3);
+        crash(&c, id);
+        write_small_entries(&c, 1);
+        start_node(&c, id);
+    }
+    turns(&c, 100);
+    assert_retained(&c, 8 * SEGMENT, 100 * SEGMENT);
+    assert_true(vxc_store_size(c.worlds[1].store) < 8 * SEGMENT);
+    assert_int_equal(vxc_replica_remote_retained_bytes(c.worlds[1].replica), 0);
+    start_node(&c, STANDBY);
+    settle(&c);
+    turns(&c, 100);
+    assert_int_equal(images_wanted, 0);
+    assert_retained(&c, 0, 0);
+    cluster_destroy(&c);
+}
+
+static void restart_voters(struct cluster *c)
+{
+    for (uint64_t id = 1; id <= VOTERS; id++) {
+        crash(c, id);
+        start_node(c, id);
+    }
+}
+
+static void a_restart_still_knows_what_the_log_would_cost(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "default");
+    crash(&c, STANDBY);
+    write_small_entries(&c, 5);
+    restart_voters(&c);
+    write_small_entries(&c, 1);
+    assert_retained(&c, 3 * SEGMENT, 100 * SEGMENT);
+    write_segments(&c, 4);
+    assert_retained(&c, 0, 0);
+    const uint64_t bytes = vxc_log_entry_bytes_after(c.worlds[1].log, 0);
+
+    restart_voters(&c);
+    assert_true(bytes > SEGMENT / 2);
+    assert_int_equal(vxc_log_entry_bytes_after(c.worlds[1].log, 0), bytes);
+    cluster_destroy(&c);
+}
+
+static void set_backups(struct cluster *c, bool has_backups)
+{
+    for (uint64_t id = 1; id <= VOTERS; id++) {
+        c->worlds[id].options.has_backups = has_backups;
+    }
+    restart_voters(c);
+}
+
+static void every_member_retains_the_log_since_the_last_backup(void **state)
+{
+    struct cluster c;
+    uint64_t index;
+
+    (void)state;
+    begin(&c, 10 * SEGMENT, "default");
+    set_backups(&c, true);
+    write_segments(&c, 4);
+    index = vxc_log_last_index(c.worlds[primary(&c)].log);
+    write_segments(&c, 4);
+    for (uint64_t id = 1; id <= VOTERS; id++) {
+        assert_int_equal(vxc_log_first_index(c.worlds[id].log), 1); /* no backup is known yet */
+        vxc_replica_set_backup(c.worlds[id].replica, index, 0);
+    }
+    turns(&c, 100);
+    restart_voters(&c);
+    write_segments(&c, 1);
+    for (uint64_t id = 1; id <= VOTERS; id++) {
+        assert_in_range(vxc_log_first_index(c.worlds[id].log), index / 2, index);
+    }
+    write_segments(&c, 8); /* backups fail */
+    assert_retained(&c, 9 * SEGMENT, 9 * SEGMENT);
+    set_backups(&c, false);
+    write_segments(&c, 1);
+    assert_retained(&c, 0, 0);
+    cluster_destroy(&c);
+}
+
+static void retention_yields_to_a_backup_and_to_a_snapshot(void **state)
+{
+    struct cluster c;
+    struct vxc_replica_status status;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "default");
+    set_backups(&c, true);
+    write_segments(&c, 5);
+    assert_retained(&c, 3 * SEGMENT, 100 * SEGMENT);
+    vxc_replica_status(c.worlds[1].replica, &status);
+    assert_true(status.headroom_bytes + VXC_DISK_FLOOR_BYTES + VXC_DISK_HYSTERESIS_BYTES >
+                disk_free + 2 * SEGMENT); /* it counts as free */
+    vxc_replica_set_backup(c.worlds[1].replica, 0, 2 * disk_free);
+    vxc_replica_lack_image(c.worlds[2].replica, VXC_ENOSPC);
+    turns(&c, 100);
+    assert_int_equal(vxc_replica_retained_bytes(c.worlds[1].replica), 0);
+    assert_int_equal(vxc_replica_retained_bytes(c.worlds[2].replica), 0);
+    assert_true(vxc_replica_retained_bytes(c.worlds[3].replica) > 0);
     cluster_destroy(&c);
 }
 
@@ -362,7 +490,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_log_is_retained_across_restarts_and_terms),
         cmocka_unit_test(beyond_the_limit_the_standby_gets_a_snapshot),
-        cmocka_unit_test(nothing_is_retained_for_a_local_standby),
+        cmocka_unit_test(nothing_is_retained_for_a_local_member_if_a_snapshot_is_smaller),
+        cmocka_unit_test(an_absent_member_catches_up_from_the_log_across_elections),
+        cmocka_unit_test(a_restart_still_knows_what_the_log_would_cost),
+        cmocka_unit_test(every_member_retains_the_log_since_the_last_backup),
+        cmocka_unit_test(retention_yields_to_a_backup_and_to_a_snapshot),
         cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
         cmocka_unit_test(the_log_held_for_a_snapshot_counts_toward_the_limit),
         cmocka_unit_test(appends_leave_in_batches),

@@ -146,15 +146,16 @@ static void retention_leaves_half_of_the_unused_space(void **state)
     struct vxc_space space = with_headroom(margin + 400 * MIB);
 
     (void)state;
-    assert_int_equal(vxc_space_retention_max(&space, 0), 200 * MIB);
+    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 200 * MIB);
     space = with_headroom(margin + 200 * MIB); /* the retained log has taken its half */
-    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB), 200 * MIB);
+    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB, 0), 200 * MIB);
+    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB, 300 * MIB), 50 * MIB);
     space = with_headroom(margin);
-    assert_int_equal(vxc_space_retention_max(&space, 0), 0);
+    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 0);
     assert_false(vxc_space_is_tight(&space));
     space = with_headroom(0);
     space.state.reusable = 1000 * MIB; /* of no use to the log */
-    assert_int_equal(vxc_space_retention_max(&space, 0), 0);
+    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 0);
 }
 
 static void recycling_keeps_nothing_that_a_write_could_need(void **state)

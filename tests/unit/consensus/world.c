@@ -322,6 +322,7 @@ int world_start(struct world *world)
         .trailing_bytes = world->options.trailing_bytes,
         .sync_log_bytes = world->options.sync_log_bytes,
         .retention_bytes = world->options.retention_bytes,
+        .has_backups = world->options.has_backups,
         .inflight_bytes = world->options.inflight_bytes,
         .data = world,
         .options_of = options_of,

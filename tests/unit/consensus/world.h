@@ -26,6 +26,7 @@ struct world_options {
     const struct vxc_configuration *initial; /* of a cluster; NULL = alone */
     bool joins;
     bool sites;
+    bool has_backups;
 };
 
 struct world {

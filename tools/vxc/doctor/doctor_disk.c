@@ -3,9 +3,11 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/order.h"
 #include "storage/disk/capacity.h"
 #include "storage/disk/volume.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@ enum {
     DAY_S = 24 * 3600,     /* growth within a day says nothing of the next one */
     LASTS_DAYS_MIN = 14,   /* time to buy a disk */
     CRITICAL_SEGMENTS = 4, /* of free space; below that, writes can be rejected at any moment */
+    USUAL_SEGMENTS = 4,    /* of a log that retains nothing */
     YEARS_DAYS = 730,      /* nobody plans for longer */
     INODES_MIN = 100,      /* a node has some thirty files */
 };
@@ -76,6 +79,24 @@ static int64_t age_of(int folder)
                : 0;
 }
 
+/* The log beyond its usual segments, which the node releases when it needs the space. */
+static uint64_t reclaimable_log_bytes(int folder, uint64_t segment_bytes)
+{
+    const int fd = openat(folder, "log", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    uint64_t bytes = 0;
+    struct stat st;
+
+    if (dir == NULL) {
+        return 0; /* the descriptor is closed when this process exits */
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        bytes += fstatat(fd, entry->d_name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
+    }
+    (void)closedir(dir);
+    return bytes - vxc_min_u64(bytes, USUAL_SEGMENTS * segment_bytes);
+}
+
 static void look(void *data, FILE *out)
 {
     const char *path = data;
@@ -93,6 +114,9 @@ static void look(void *data, FILE *out)
         s.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
         s.segment_bytes = vxc_capacity_segment_bytes(
             (struct vxc_capacity){.total = (uint64_t)fs.f_blocks * fs.f_frsize});
+        if (s.free_bytes >= CRITICAL_SEGMENTS * s.segment_bytes) {
+            s.free_bytes += reclaimable_log_bytes(folder, s.segment_bytes);
+        }
         s.files = fs.f_files;
         s.free_files = fs.f_favail;
         s.state_bytes =

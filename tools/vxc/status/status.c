@@ -27,18 +27,17 @@ static void show_member(struct vxc_cli *cli, const char *name, const json_t *val
     vxc_out_end_row(&cli->out);
 }
 
-/* How long ago the last backup was made, as people say it: "1h5m". */
-static void show_backup_age(struct vxc_cli *cli, const json_t *backup)
+/* The time since `last_ms`, such as "1h5m", or `none` if that is 0. */
+static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, const char *none)
 {
     static const struct {
         uint64_t seconds;
         char unit;
     } units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
-    const uint64_t last_ms = vxc_census_number(backup, "last_unix_ms");
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t now_ms = clock->wall_us(clock->data) / 1000;
     const uint64_t age = now_ms > last_ms ? (now_ms - last_ms) / 1000 : 0;
-    char text[64] = "none yet";
+    char text[64];
     size_t i = 0;
 
     if (last_ms != 0) {
@@ -49,8 +48,8 @@ static void show_backup_age(struct vxc_cli *cli, const json_t *backup)
                        units[i].unit, age % units[i].seconds / units[i + 1].seconds,
                        units[i + 1].unit);
     }
-    vxc_out_text(&cli->out, "backup.age");
-    vxc_out_text(&cli->out, text);
+    vxc_out_text(&cli->out, name);
+    vxc_out_text(&cli->out, last_ms != 0 ? text : none);
     vxc_out_end_row(&cli->out);
 }
 
@@ -61,7 +60,10 @@ static void show_group(struct vxc_cli *cli, const char *group, json_t *members)
     json_t *value;
 
     if (strcmp(group, "backup") == 0) {
-        show_backup_age(cli, members);
+        show_age(cli, "backup.age", vxc_census_number(members, "last_unix_ms"), "none yet");
+    } else if (strcmp(group, "recovery") == 0) {
+        show_age(cli, "recovery.window", vxc_census_number(members, "since_unix_ms"),
+                 "none: the log does not reach a backup");
     }
     json_object_foreach(members, name, value)
     {
