@@ -166,6 +166,44 @@ static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
                total >> 20);
 }
 
+/* A member's headroom is the space beyond its reserves. A full disk has its own finding. */
+static bool lacks_headroom(const struct vxc_status *n, int64_t bytes)
+{
+    return n->member_count > 1 && !n->no_space && n->disk_headroom_bytes != VXC_UNKNOWN &&
+           n->disk_headroom_bytes < bytes;
+}
+
+/* A replacement starts empty, so it fits on a disk like that of the lost member. But any voter may
+ * have to send the snapshot, and can reuse neither its log nor its free pages meanwhile. If either
+ * side has an old release, the sender also writes the whole snapshot to its disk. */
+static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding *f)
+{
+    const struct vxc_status *n = s->status;
+    const struct vxc_status_member *self = vxc_status_member(n, n->node_id);
+    int64_t needed = n->state_bytes / 100 * VXC_HEALTH_TRANSFER_PERCENT;
+    bool stages = false;
+
+    for (size_t i = 0; i < s->cluster->node_count; i++) {
+        const struct vxc_status *other = s->cluster->nodes[i].status;
+
+        stages = stages || (other != NULL && other->stages_snapshots);
+    }
+    needed += stages ? n->state_bytes : 0;
+    return self != NULL && self->is_voter && lacks_headroom(n, needed) &&
+           SET(f->cause,
+               "a lost member may not be replaceable: sending a snapshot%s needs %" PRId64
+               " MiB of disk space, and %" PRId64 " MiB are left",
+               stages ? " with release 0.4.0 or older" : "", needed >> 20,
+               n->disk_headroom_bytes >> 20);
+}
+
+static bool snapshot_space(const struct vxc_subject *s, struct vxc_finding *f)
+{
+    return lacks_headroom(s->status, s->status->state_bytes) && !replacement_blocked(s, f) &&
+           SET(f->cause, "a second copy of the state does not fit on the disk, so this member must "
+                         "be replaced if it falls far behind");
+}
+
 static bool disk_slow(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const char *trouble = s->status->trouble;
@@ -229,6 +267,19 @@ static bool backup_overdue(const struct vxc_subject *s, struct vxc_finding *f)
            SET(f->cause, "%s %" PRId64 " min",
                has_one ? "the newest backup is older than" : "no backup was made for",
                (has_one ? s->now_ms - n->backup.last_unix_ms : n->uptime_ms) / 60000);
+}
+
+static bool backup_space(const struct vxc_subject *s, struct vxc_finding *f)
+{
+    const int64_t needed = s->status->backup.retention_bytes;
+    const int64_t capacity = s->status->backup.capacity_bytes;
+
+    return needed > 0 && capacity != VXC_UNKNOWN &&
+           needed > capacity / 100 * VXC_HEALTH_BACKUP_SPACE_PERCENT &&
+           SET(f->cause,
+               "the configured backup retention needs %" PRId64
+               " MiB at the size of the last backup, and the directory has %" PRId64 " MiB for it",
+               needed >> 20, capacity >> 20);
 }
 
 /* ---- certificates ---- */
@@ -329,6 +380,12 @@ const struct vxc_rule vxc_node_rules[] = {
      disk_was_full, "short of disk space", "free disk space; on its host, run", "vxc doctor"},
     {"disk_low", "disk_room", "members", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST, disk_low,
      "low on disk space", "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
+    {"replacement_blocked", "members", "members", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
+     replacement_blocked, "no space to send a snapshot",
+     "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
+    {"snapshot_space", "members", "members", VXC_NOTICE, VXC_PER_NODE, VXC_RULE_ON_HOST,
+     snapshot_space, "no space to receive a snapshot",
+     "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
     {"disk_slow", "disk_flushes", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY | VXC_RULE_ON_HOST,
      disk_slow, "slow or unresponsive disk", "run this on the member's host", "vxc doctor"},
     {"state_pinned", "readers", "readers", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
@@ -342,6 +399,9 @@ const struct vxc_rule vxc_node_rules[] = {
     {"backup_overdue", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_overdue,
      "backups are overdue", "check the server logs, and meanwhile save a snapshot manually",
      "vxc snapshot save FILE"},
+    {"backup_space", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_space,
+     "backups outgrow their directory", "enlarge the directory or keep fewer backups, then check",
+     "vxc status"},
     /* These stay critical on followers, because members usually share a certificate. */
     {"certificate_expired", "certificate", "certificates", VXC_CRITICAL, VXC_PER_NODE,
      VXC_RULE_READINESS | VXC_RULE_ON_HOST, certificate_expired, "certificate expired",

@@ -147,11 +147,16 @@ static void read_storage(struct vxc_slice json, struct vxc_status *s)
     const struct vxc_slice store = vxc_json_member(json, "store");
     const struct vxc_slice corruption = vxc_json_member(json, "corruption");
     const struct vxc_slice backup = vxc_json_member(json, "backup");
+    const int64_t free_bytes = number(store, "free_bytes");
 
     s->no_space = flag(json, "no_space");
     READ_TEXT(json, "trouble", s->trouble);
     s->disk_free_bytes = number(json, "disk_free_bytes");
     s->disk_total_bytes = number(json, "disk_total_bytes");
+    s->disk_headroom_bytes = number(json, "disk_headroom_bytes");
+    s->state_bytes =
+        free_bytes == VXC_UNKNOWN ? VXC_UNKNOWN : number(store, "file_bytes") - free_bytes;
+    s->stages_snapshots = number(vxc_json_member(json, "log"), "retained_bytes") == VXC_UNKNOWN;
     s->flush_slow_ms = number(json, "flush_slow_ms");
     s->pinned_bytes = number(store, "pinned_bytes");
     s->pinned_by_pid = number(store, "pinned_by_pid");
@@ -161,6 +166,8 @@ static void read_storage(struct vxc_slice json, struct vxc_status *s)
     s->corruption.snapshot_total = number(corruption, "snapshot_total");
     s->backup.every_ms = number(backup, "every_ms");
     s->backup.last_unix_ms = number(backup, "last_unix_ms");
+    s->backup.capacity_bytes = number(backup, "capacity_bytes");
+    s->backup.retention_bytes = number(backup, "retention_bytes");
     READ_TEXT(backup, "trouble", s->backup.trouble);
 }
 

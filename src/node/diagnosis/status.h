@@ -59,11 +59,14 @@ struct vxc_status {
     bool no_space;
     char trouble[VXC_STATUS_TEXT_SIZE / 2];
     int64_t disk_free_bytes, disk_total_bytes, flush_slow_ms, pinned_bytes, pinned_by_pid;
+    int64_t disk_headroom_bytes;
+    int64_t state_bytes;   /* in the used pages of the state file */
+    bool stages_snapshots; /* release 0.4.0 or older, as a sender and as a receiver */
     struct {
         int64_t last_unix_ms, state_total, log_total, snapshot_total;
     } corruption;
     struct {
-        int64_t every_ms, last_unix_ms;
+        int64_t every_ms, last_unix_ms, capacity_bytes, retention_bytes;
         char trouble[VXC_STATUS_TEXT_SIZE];
     } backup;
     struct {

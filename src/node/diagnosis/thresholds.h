@@ -26,8 +26,11 @@ enum {
     VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS = 3, /* covers a weekend */
     VXC_HEALTH_CORRUPTION_S = 24 * 3600,      /* a repair at night is still reported the next day */
     VXC_HEALTH_BACKUP_INTERVALS = 3,          /* a single backup fails now and then */
-    VXC_HEALTH_SKEW_NOTICE_MS = 2000,         /* more than NTP leaves */
-    VXC_HEALTH_SKEW_MS = 60000,               /* logs can no longer be correlated */
+    VXC_HEALTH_BACKUP_SPACE_PERCENT = 85, /* of the backup directory; leaves time to enlarge it */
+    VXC_HEALTH_TRANSFER_PERCENT =
+        10, /* of the state: 10 MB/s of writes beside a 100 MB/s transfer */
+    VXC_HEALTH_SKEW_NOTICE_MS = 2000, /* more than NTP leaves */
+    VXC_HEALTH_SKEW_MS = 60000,       /* logs can no longer be correlated */
 };
 
 static inline bool vxc_health_exceeds(uint64_t used, uint64_t limit, unsigned percent)

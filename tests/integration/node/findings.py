@@ -49,7 +49,8 @@ class Cluster:
             self.nodes[m["id"]] = copy.deepcopy(REAL) | {
                 "node_id": m["id"], "role": m["role"], "site": m["site"], "lag_ms": 100, "members": self.listed,
                 "last_index": 50000, "commit_index": 50000, "applied_index": 50000, "trouble": "", "flush_slow_ms": 0,
-                "disk_free_bytes": 500 << 30, "disk_total_bytes": 1000 << 30, "data": "/nonexistent"}
+                "disk_free_bytes": 500 << 30, "disk_total_bytes": 1000 << 30, "disk_headroom_bytes": 499 << 30,
+                "data": "/nonexistent"}
         self.set(None, {"topology.voters": sum(m["voter"] for m in self.listed), "topology.sites": []})
 
     def set(self, ids, fields, optional=False):
@@ -102,6 +103,17 @@ def certificate(seconds):
 def backup(intervals, trouble=""):
     last = {"every_ms": 3600000, "last_unix_ms": now_ms() - int(intervals * 3600000), "trouble": trouble}
     return Cluster().set([2], {"backup": last, "uptime_ms": DAY_S * 1000}, optional=True)
+
+
+def backup_space(percent):
+    sizes = {"backup.retention_bytes": percent << 30, "backup.capacity_bytes": 100 << 30}
+    return backup(0).set([2], sizes, optional=True)
+
+
+def headroom(percent, sites="AAA"):
+    """Of the state, on the last member."""
+    return Cluster(sites).set([len(sites)], {"disk_headroom_bytes": percent * 100 << 20, "store.free_bytes": 1 << 30,
+                                             "store.file_bytes": (10000 << 20) + (1 << 30)})
 
 
 def bound(i, name, used, limit):
@@ -218,6 +230,14 @@ CASES = [
     ("backup_failed", backup(0, "read-only " + "\u00e9" * 400)),
     ("backup_overdue", backup(T["BACKUP_INTERVALS"] + 0.1)),
     ("", backup(T["BACKUP_INTERVALS"] - 0.5)),
+    ("backup_space", backup_space(T["BACKUP_SPACE_PERCENT"] + 1)),
+    ("", backup_space(T["BACKUP_SPACE_PERCENT"] - 1)),
+    ("replacement_blocked", headroom(T["TRANSFER_PERCENT"] - 1)),
+    ("replacement_blocked", headroom(100).set([1], {"log": {}}), "0.4.0"),
+    ("snapshot_space", headroom(T["TRANSFER_PERCENT"])),
+    ("snapshot_space", headroom(0, "AAAa")),
+    ("", headroom(100)),
+    ("", headroom(0, "A")),
     ("certificate_expired", certificate(-1)),
     ("certificate_urgent", certificate(T["CERTIFICATE_CRITICAL_DAYS"] * DAY_S - 1)),
     ("certificate_expiring", certificate(T["CERTIFICATE_DAYS"] * DAY_S - 1)),
@@ -307,6 +327,7 @@ def check_commands(vxc, expected, text):
     status = 6 if any(RULES[name]["split"] for name in expected) else 3 if "no_primary" in expected else 0
     code, out, _ = vxc("status", "-o", "json")
     expect("status", (code, levels(json.loads(out)["findings"])), (status, expected))
+    assert worst > 0 or not any(m["trouble"] for m in json.loads(out)["members"]), out
     expect("status warnings", vxc("status", "-o", "table")[2].count("vxc: warning: "), len(findings))
 
     code, out, _ = vxc("top", "--once", "--every", "100ms", "-o", "json")
