@@ -141,11 +141,23 @@ sizes() {
 advised=$(awk -F ' *[|] *' '/^[|].*Helm chart/ { print $3, $4, $5 }' "$repository/docs/operators/tuning.md")
 quiet deploy sized
 equal 'the default memory, quota and volume are those of the sizing page' "$advised" "$(sizes)"
+keep_min() { kubectl get statefulset sized-vertx-cluster -o json | grep -oP -- '"--backup-keep-min=\K[0-9]+'; }
+equal 'a new release thins out its backups' 2 "$(keep_min)"
+read -r _ quota _ <<<"$advised"
+volume=$(kubectl get statefulset sized-vertx-cluster -o json |
+    jq -r '.spec.volumeClaimTemplates[1].spec.resources.requests.storage')
+check 'those that stay and a new one fit the volume, each a quarter larger than the quota' \
+    [ $((($(keep_min) + 1) * ${quota%G} * 5 / 4)) -lt "${volume%Gi}" ]
 eventually 'the members have claims' has_pods sized member 3
 quiet kubectl delete statefulset sized-vertx-cluster --cascade=orphan
 quiet deploy sized
 equal 'an upgrade keeps the quota' "$advised" "$(sizes)"
-quiet deploy sized --set config.state-quota=3G
+equal 'and the thinning' 2 "$(keep_min)"
+quiet kubectl annotate service sized-vertx-cluster vertx-cluster/default-keep-min- # as in release 0.4.0
+check 'an upgrade of a release without it advises it' grep 'Set backup.keepMin' <(deploy sized 2>&1)
+equal 'and deletes no further backups' '' "$(keep_min)"
+quiet deploy sized --set config.state-quota=3G,backup.keepMin=3
+equal 'until it is set' 3 "$(keep_min)"
 equal 'a configured quota replaces it' '1Gi 3G 20Gi' "$(sizes)"
 quiet kubectl annotate service sized-vertx-cluster vertx-cluster/default-quota- # as in release 0.3.0
 check 'an upgrade of a release without the default quota advises one' \
@@ -157,6 +169,9 @@ equal 'nor does a reinstallation on its volumes' '1Gi 20Gi' "$(sizes)"
 equal 'without an API server, the defaults have the quota' 1 "$(render a | grep -c -e --state-quota)"
 for setting in storage.size=100Gi resources.limits.memory=8Gi; do
     equal "and $setting has none" 0 "$(render a --set $setting | grep -c -e --state-quota)"
+done
+for setting in backup.keepMin=0 image.tag=0.4.0; do
+    equal "$setting omits --backup-keep-min" 0 "$(render a --set $setting | grep -c -e --backup-keep-min)"
 done
 
 # ---- as a dependency ----

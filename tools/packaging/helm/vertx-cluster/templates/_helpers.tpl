@@ -62,6 +62,32 @@ data-{{ int .Values.storage.generation }}
 backups-{{ int .Values.storage.generation }}
 {{- end -}}
 
+{{/* Not empty if the release has data volumes of any generation. */}}
+{{- define "vxc.hasVolumes" -}}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items -}}
+  {{- if regexMatch (printf "^data-[0-9]+-%s-[0-9]+$" (include "vxc.name" $)) .metadata.name }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+The default of backup.keepMin, or nothing. An upgrade must not start to delete backups, so existing volumes get it only
+if the Service records that they already have it.
+*/}}
+{{- define "vxc.defaultKeepMin" -}}
+{{- $service := lookup "v1" "Service" .Release.Namespace (include "vxc.name" .) -}}
+{{- if or (dig "metadata" "annotations" "vertx-cluster/default-keep-min" "" $service)
+    (not (include "vxc.hasVolumes" .)) }}2{{ end -}}
+{{- end -}}
+
+{{/* The value of --backup-keep-min, or nothing. Images before 0.5.0 would reject the option. */}}
+{{- define "vxc.keepMin" -}}
+{{- if not (kindIs "invalid" .Values.backup.keepMin) -}}
+  {{- int .Values.backup.keepMin | default "" -}}
+{{- else if not (regexMatch "^v?0[.][1-4][.]" (toString .Values.image.tag)) -}}
+  {{- include "vxc.defaultKeepMin" . -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 The state quota that docs/operators/tuning.md gives for the default memory and volume, or nothing. An upgrade must not
 lower the quota, because the data may already exceed it. So there is none for other sizes, which is all that Argo CD
@@ -73,9 +99,7 @@ can see, or for existing volumes, unless the Service records that they already h
     (not (hasKey (.Values.config | default dict) "state-quota")) -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace $name -}}
 {{- if not (dig "metadata" "annotations" "vertx-cluster/default-quota" "" $service) -}}
-  {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items -}}
-    {{- $applies = and $applies (not (regexMatch (printf "^data-[0-9]+-%s-[0-9]+$" $name) .metadata.name)) -}}
-  {{- end -}}
+  {{- $applies = and $applies (not (include "vxc.hasVolumes" .)) -}}
   {{- /* A standby site or a restore receives existing data too. */ -}}
   {{- $applies = and $applies (not .Values.standby) (not (include "vxc.restoring" .)) -}}
 {{- end -}}

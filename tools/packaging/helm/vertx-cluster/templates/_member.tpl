@@ -45,6 +45,9 @@ containers:
   - --backup-keep={{ int $backup.keep }}
   - --backup-keep-daily={{ int $backup.keepDaily }}
   - --backup-keep-weekly={{ int $backup.keepWeekly }}
+  {{- with include "vxc.keepMin" . }}
+  - --backup-keep-min={{ . }}
+  {{- end }}
   {{- end }}
   {{- with $quota }}
   - --state-quota={{ . }}
