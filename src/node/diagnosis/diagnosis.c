@@ -115,7 +115,7 @@ static void apply(struct vxc_diagnosis *d, const struct vxc_rule *rule, struct v
         f.severity = VXC_WARNING;
     }
     listed = insert(d, &f);
-    if (s.node != NULL && f.severity != VXC_NOTICE) {
+    if (s.node != NULL) {
         add_trouble(d->troubles[s.node - d->nodes], f.trouble[0] != '\0' ? f.trouble : f.title);
     }
     if (s.node != NULL && listed != NULL) {

@@ -166,16 +166,10 @@ static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
                total >> 20);
 }
 
-/* A member's headroom is the space beyond its reserves. A full disk has its own finding. */
-static bool lacks_headroom(const struct vxc_status *n, int64_t bytes)
-{
-    return n->member_count > 1 && !n->no_space && n->disk_headroom_bytes != VXC_UNKNOWN &&
-           n->disk_headroom_bytes < bytes;
-}
-
 /* A replacement starts empty, so it fits on a disk like that of the lost member. But any voter may
  * have to send the snapshot, and can reuse neither its log nor its free pages meanwhile. If either
- * side has an old release, the sender also writes the whole snapshot to its disk. */
+ * side has an old release, the sender also writes the whole snapshot to its disk. A full disk has
+ * its own finding. */
 static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
@@ -189,19 +183,13 @@ static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding 
         stages = stages || (other != NULL && other->stages_snapshots);
     }
     needed += stages ? n->state_bytes : 0;
-    return self != NULL && self->is_voter && lacks_headroom(n, needed) &&
+    return self != NULL && self->is_voter && n->member_count > 1 && !n->no_space &&
+           n->disk_headroom_bytes != VXC_UNKNOWN && n->disk_headroom_bytes < needed &&
            SET(f->cause,
                "a lost member may not be replaceable: sending a snapshot%s needs %" PRId64
                " MiB of disk space, and %" PRId64 " MiB are left",
                stages ? " with release 0.4.0 or older" : "", needed >> 20,
                n->disk_headroom_bytes >> 20);
-}
-
-static bool snapshot_space(const struct vxc_subject *s, struct vxc_finding *f)
-{
-    return lacks_headroom(s->status, s->status->state_bytes) && !replacement_blocked(s, f) &&
-           SET(f->cause, "a second copy of the state does not fit on the disk, so this member must "
-                         "be replaced if it falls far behind");
 }
 
 static bool disk_slow(const struct vxc_subject *s, struct vxc_finding *f)
@@ -382,9 +370,6 @@ const struct vxc_rule vxc_node_rules[] = {
      "low on disk space", "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
     {"replacement_blocked", "members", "members", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
      replacement_blocked, "no space to send a snapshot",
-     "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
-    {"snapshot_space", "members", "members", VXC_NOTICE, VXC_PER_NODE, VXC_RULE_ON_HOST,
-     snapshot_space, "no space to receive a snapshot",
      "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
     {"disk_slow", "disk_flushes", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY | VXC_RULE_ON_HOST,
      disk_slow, "slow or unresponsive disk", "run this on the member's host", "vxc doctor"},

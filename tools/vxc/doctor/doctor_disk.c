@@ -219,11 +219,6 @@ static void judge_room(struct vxc_doctor *d, const struct sight *s)
                         d->data, lasts);
     } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
         vxc_doctor_find(d, VXC_WARNING, "room", "only %s free for %s%s", room.text, d->data, lasts);
-    } else if (d->members.count > 1 && s->free_bytes < 2 * s->state_bytes) {
-        vxc_doctor_find(
-            d, VXC_WARNING, "room",
-            "%s free for %s: a repair by snapshot transfer needs twice the size of the state (%s)",
-            room.text, d->data, vxc_doctor_size(s->state_bytes).text);
     } else if (s->files > 0 && s->free_files < INODES_MIN) {
         vxc_doctor_find(d, VXC_CRITICAL, "room", "the volume of %s has only %llu free inodes",
                         d->data, (unsigned long long)s->free_files);
