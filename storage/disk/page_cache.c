@@ -211,6 +211,35 @@ void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, 
     }
 }
 
+bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *w, const void *address, size_t size,
+                                      bool (*is_needed)(void *data, uint64_t from, uint64_t to),
+                                      void *data)
+{
+    const struct pages range = w->pages == NULL ? (struct pages){0} : pages_of(w, address, size);
+    const size_t count = range.end - range.first;
+    unsigned char cached[CALL_PAGES_MAX];
+    bool is_whole = true;
+
+    if (count == 0 || count > CALL_PAGES_MAX ||
+        mincore(address_of(w, range.first), (size_t)(count * w->page_size), cached) != 0) {
+        vxc_cache_window_prefetch(w, address, size, VXC_CACHE_WILL_USE);
+        return true;
+    }
+    for (size_t first = 0, end = 0; first < count; first = ++end) {
+        while (end < count && (cached[end] & 1) == 0) {
+            end++;
+        }
+        if (end > first && is_needed(data, (range.first + first) * w->page_size,
+                                     (range.first + end) * w->page_size)) {
+            vxc_cache_window_prefetch(w, address_of(w, range.first + first),
+                                      (size_t)((end - first) * w->page_size), VXC_CACHE_WILL_USE);
+        } else if (end > first) {
+            is_whole = false;
+        }
+    }
+    return is_whole;
+}
+
 void vxc_cache_window_add(struct vxc_cache_window *w, const void *address, size_t size)
 {
     const struct pages range = w->pages == NULL ? (struct pages){0} : pages_of(w, address, size);

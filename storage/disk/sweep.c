@@ -21,6 +21,13 @@ struct range {
 struct request {
     uint64_t first, end; /* pages */
     size_t ranges_end;
+    bool has_gaps; /* they are read too */
+};
+
+/* The ranges of a request that have not been passed yet. */
+struct cursor {
+    const struct range *next, *end;
+    uint64_t page_size;
 };
 
 static struct range *ranges_of(const struct vxc_sweep *sweep)
@@ -57,12 +64,23 @@ static int compare_ranges(const void *left, const void *right)
     return (a->page > b->page) - (a->page < b->page);
 }
 
+static bool has_range(void *data, uint64_t from, uint64_t to)
+{
+    struct cursor *c = data;
+
+    while (c->next < c->end && (c->next->page + c->next->count) * c->page_size <= from) {
+        c->next++;
+    }
+    return c->next < c->end && c->next->page * c->page_size < to;
+}
+
 /* Starts to read the range at `index` and those that follow closely. */
 static struct request submit(struct vxc_sweep *sweep, size_t index)
 {
     struct vxc_sweep_file *file = sweep->file;
     const struct range *ranges = ranges_of(sweep);
     const uint64_t first = ranges[index].page;
+    struct cursor cursor = {.next = &ranges[index], .page_size = file->page_size};
     uint64_t end = first;
 
     for (; index < count_of(sweep); index++) {
@@ -78,9 +96,11 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
         file->credit_bytes += next->count * file->page_size / CREDIT_DIVISOR;
         end = next->page + next->count;
     }
-    vxc_cache_window_prefetch(&file->window, file->map + first * file->page_size,
-                              (size_t)((end - first) * file->page_size), VXC_CACHE_WILL_USE);
-    return (struct request){first, end, index};
+    cursor.end = &ranges[index];
+    return (struct request){first, end, index,
+                            vxc_cache_window_prefetch_needed(
+                                &file->window, file->map + first * file->page_size,
+                                (size_t)((end - first) * file->page_size), has_range, &cursor)};
 }
 
 int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit)
@@ -103,7 +123,7 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
             submitted = ring[tail % VXC_SWEEP_REQUESTS_MAX].ranges_end;
         }
         sweep->first = request->first;
-        sweep->end = request->end;
+        sweep->end = request->has_gaps ? request->end : request->first;
         for (; rv == 0 && visited < request->ranges_end; visited++) {
             rv = on_visit(data, ranges[visited].page, sweep->notes.data + ranges[visited].note_at);
         }

@@ -87,13 +87,22 @@ static struct vxc_lmdb_run request_from(const struct vxc_store_copy *copy, uint6
     }
 }
 
+static bool has_copied_page(void *data, uint64_t from, uint64_t to)
+{
+    const struct vxc_store_copy *copy = data;
+    const uint64_t page_size = copy->store->page_size;
+    const uint64_t end = (to + page_size - 1) / page_size;
+
+    return vxc_pages_copy_next(&copy->pages, from / page_size, end) < end;
+}
+
 static void prefetch_next(struct vxc_store_copy *copy)
 {
     const uint64_t page_size = copy->store->page_size;
     const struct vxc_lmdb_run run = request_from(copy, copy->requested_end);
 
-    vxc_cache_window_prefetch(&copy->window, copy->file.map + run.first * page_size,
-                              (size_t)(run.count * page_size), VXC_CACHE_WILL_USE);
+    (void)vxc_cache_window_prefetch_needed(&copy->window, copy->file.map + run.first * page_size,
+                                           (size_t)(run.count * page_size), has_copied_page, copy);
     copy->requested_end = run.first + run.count;
 }
 

@@ -320,6 +320,22 @@ static void a_snapshot_needs_at_most_twice_the_requests_of_a_start(void **state)
     assert_in_range(requests_of(copy_for_snapshot), 1, 2 * start);
 }
 
+static void a_snapshot_reads_no_free_pages_between_cached_ones(void **state)
+{
+    struct rusage now;
+
+    (void)state;
+    fill(8);
+    evict();
+    get_rows(ROWS);
+    assert_true(cached_bytes() < f.pages * f.page_size / 10 * 9);
+    assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
+    copy_for_snapshot();
+    assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);
+    assert_in_range((uint64_t)(now.ru_inblock - f.before.ru_inblock) * 512 / f.page_size, 0,
+                    f.pages / 50);
+}
+
 static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
 {
     enum { SIZE = 16 * VXC_MIB, KEPT = 4 * VXC_MIB };
@@ -495,6 +511,7 @@ int main(void)
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
         CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
         CASE(a_snapshot_needs_at_most_twice_the_requests_of_a_start),
+        CASE(a_snapshot_reads_no_free_pages_between_cached_ones),
         CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
         CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
         CASE(a_page_that_is_used_once_takes_no_spare_memory),
