@@ -16,6 +16,7 @@ struct work {
     struct vxc_backup_job *make;
     struct vxc_backup_record *made;
     struct vxc_local_client *client;
+    bool keeps_record;
     uint64_t renewed_ms; /* when the others were last told */
     struct vxc_download download;
     char *path;
@@ -29,7 +30,7 @@ static void tell_others(struct work *w)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
 
-    if (w->make->is_primary && (w->renewed_ms == 0 || now_ms - w->renewed_ms >= RENEW_MS)) {
+    if (w->keeps_record && (w->renewed_ms == 0 || now_ms - w->renewed_ms >= RENEW_MS)) {
         w->renewed_ms = now_ms;
         (void)vxc_backup_record_set_busy(w->client, true, NULL);
     }
@@ -171,12 +172,13 @@ int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
     rv = check_space(&w, make->needed_bytes, err); /* what is sure to fail is not begun */
     vxc_backup_report_answer(make->report);
     make->space_bytes = rv == VXC_ENOSPC ? make->needed_bytes + w.stay_free : 0;
-    rv = rv != 0 ? rv : vxc_backup_record_open(make->link, &w.client, err);
+    rv = rv != 0 ? rv : vxc_backup_record_open(make->link, &w.client, &w.keeps_record, err);
     if (rv != 0) {
         return rv;
     }
+    w.keeps_record = w.keeps_record && make->is_primary;
     rv = make_file(&w, err);
-    if (make->is_primary && !atomic_load(&make->link->canceled)) {
+    if (w.keeps_record && !atomic_load(&make->link->canceled)) {
         if (rv == 0) {
             (void)vxc_backup_record_write(w.client, make->folder->history->cluster_id, made,
                                           NULL); /* the file says it */

@@ -71,7 +71,7 @@ static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16],
 }
 
 int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client **client,
-                           struct vxc_error *err)
+                           bool *has_record, struct vxc_error *err)
 {
     int rv = vxc_backup_link_connect(link, client, err);
 
@@ -80,10 +80,11 @@ int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client
     }
     rv = vxc_local_client_await(
         *client, vxc_local_client_hello(*client, vxc_text(""), vxc_text("vxc.backups")), NULL, err);
+    *has_record = rv == 0;
     if (rv != 0) {
         vxc_local_client_close(*client);
     }
-    return rv;
+    return rv == VXC_ENOSPC || rv == VXC_ELIMIT ? vxc_backup_link_connect(link, client, err) : rv;
 }
 
 int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluster_id[16],

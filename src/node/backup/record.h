@@ -12,9 +12,10 @@ struct vxc_backup_record {
     uint64_t node_id; /* who made it */
 };
 
-/* Opens a local client in that namespace. */
+/* Opens a local client in that namespace. If the cluster is too full to create it, *has_record is
+ * false, and the client must not be passed to the functions below. */
 int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client **client,
-                           struct vxc_error *err);
+                           bool *has_record, struct vxc_error *err);
 /* A backup of another cluster, from which this one was restored, is none. *is_busy: some member is
  * making one at present. */
 int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluster_id[16],

@@ -82,6 +82,7 @@ static bool has_cluster_id(const struct vxc_node_stats *stats)
 int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err)
 {
     struct vxc_local_client *client;
+    bool has_record;
     int rv = vxc_backup_link_stats(s->link, &s->stats, err);
 
     if (rv != 0) {
@@ -95,11 +96,14 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
                    strcmp(s->stats.role, "repairing") != 0 &&
                    s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
-    rv = s->can_serve ? vxc_backup_record_open(s->link, &client, err) : 0;
+    rv = s->can_serve ? vxc_backup_record_open(s->link, &client, &has_record, err) : 0;
     if (rv != 0 || !s->can_serve) {
         return rv;
     }
-    rv = vxc_backup_record_read(client, s->stats.cluster_id, &s->told, &s->is_busy, err);
+    s->is_busy = false;
+    rv = has_record
+             ? vxc_backup_record_read(client, s->stats.cluster_id, &s->told, &s->is_busy, err)
+             : 0;
     /* For this member's own backups, only the directory counts. The backups of a member that was
      * removed or demoted may be lost, or out of the voters' reach. */
     if (s->told.node_id == s->stats.node_id ||
