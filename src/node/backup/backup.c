@@ -48,6 +48,7 @@ struct vxc_backups {
     struct vxc_backup_dir folder;
     struct vxc_backup_view view;
     uint64_t retry_ms; /* not before */
+    uint64_t failed_unix_ms;
     uint64_t
         blocked_ms; /* since when others have kept a due backup from starting; 0 = they have not */
     uint64_t needed_bytes; /* of the next one, perhaps */
@@ -248,10 +249,13 @@ static bool is_blocked_too_long(struct vxc_backups *b, int code)
 static void settle(struct vxc_backups *b, int rv, enum vxc_backup_trouble trouble,
                    const struct vxc_error *err)
 {
+    const struct vxc_clock *clock = vxc_clock_system();
+
     if (rv != 0 && (!is_passing(rv) || is_blocked_too_long(b, rv)) &&
         !atomic_load(&b->link.canceled)) {
         b->retry_ms =
             vxc_clock_now_ms() + (b->view.every_ms < RETRY_MS ? b->view.every_ms : RETRY_MS);
+        b->failed_unix_ms = clock->wall_us(clock->data) / 1000;
         vxc_backup_report_failure(&b->report, trouble, err);
     }
 }
@@ -271,12 +275,16 @@ static uint64_t turn(struct vxc_backups *b)
     if (now_ms < b->retry_ms) {
         return b->retry_ms - now_ms;
     }
-    if (view->scanned_ms == 0 || now_ms - view->scanned_ms >= SCAN_MS) {
+    if (view->scanned_ms == 0 ||
+        now_ms - view->scanned_ms >= vxc_min_u64(SCAN_MS, view->every_ms)) {
         follow_links(b);
         rv = vxc_backup_view_scan(view, &err);
         settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
         if (rv == 0) {
-            vxc_backup_report_success(&b->report, VXC_BACKUP_TROUBLE_DIRECTORY);
+            /* Another member's backup in a shared directory shows that it works again. */
+            vxc_backup_report_success(&b->report, view->found.unix_ms > b->failed_unix_ms
+                                                      ? VXC_BACKUP_TROUBLE_MAKING
+                                                      : VXC_BACKUP_TROUBLE_DIRECTORY);
             measure_capacity(b);
         }
     }

@@ -10,7 +10,7 @@
 small=$work/small
 mkdir "$small" "$work/shared"
 mount -t tmpfs -o size=40m none "$small" || give_up 'a small disk' 'cannot mount a tmpfs: this test needs root'
-at_exit "umount '$small' 2>/dev/null"
+at_exit "umount -l '$small' 2>/dev/null"
 
 files() { # FOLDER PATTERN: names, the newest last
     find "$1" -maxdepth 1 -name "$2" -printf '%f\n' | sort
@@ -207,11 +207,32 @@ leave_12_mib() { # fails if the log preallocates a segment in between
     fallocate -l "$(($(df --output=avail -k "$small" | tail -n 1) - 12 * 1024))K" "$small/balloon"
 }
 wait_until "$hang_seconds" leave_12_mib || give_up 'the disk is filled'
-check 'the disk of the data is left alone when it is nearly full' \
-    wait_until "$hang_seconds" said "$node_log" 'not enough disk space for the temporary snapshot of a backup'
 count=$(backups "$work/shared" | wc -l)
-check 'which is tried again' wait_until "$hang_seconds" fails 3
-equal 'and nothing is written' "$count" "$(backups "$work/shared" | wc -l)"
+check 'a nearly full data disk stops no backup' wait_until "$hang_seconds" has_backups "$work/shared" $((count + 2))
+node_stop
+mkdir "$small/backups"
+node_start "$small/data" --backup "$small/backups" --backup-every 1s
+wait_until "$hang_seconds" leave_12_mib || give_up 'the disk is filled'
+check 'but a backup on that disk leaves its reserve' \
+    wait_until "$hang_seconds" said "$node_log" 'not enough disk space for a backup'
+count=$(backups "$small/backups" | wc -l)
 rm "$small/balloon"
-check 'until there is room' wait_until "$hang_seconds" has_backups "$work/shared" $((count + 1))
+check 'until there is space' wait_until "$hang_seconds" has_backups "$small/backups" $((count + 1))
+node_stop
+umount "$small"
+
+# ---- a shared directory that was full for all members ----
+
+members_end
+rm -rf "${work:?}"/[123]
+mount -t tmpfs -o size=5m none "$small"
+dd if=/dev/zero of="$small/balloon" bs=1M 2>/dev/null
+members_begin 3 --backup "$small" --backup-every 1s
+has_failed() { [ -n "$(member_value "$1" 'backup.trouble // ""')" ]; }
+works() { ! has_failed "$1"; }
+for id in 1 2 3; do wait_until "$hang_seconds" has_failed "$id" || give_up "member $id fails"; done
+rm "$small/balloon"
+for id in 1 2 3; do
+    check "member $id reports no failure once any member has succeeded" wait_until "$hang_seconds" works "$id"
+done
 finish
