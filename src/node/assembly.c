@@ -283,6 +283,7 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_attach_replica(struct vxc_node *n)
 {
+    vxc_node_forget_discarded_state(n);
     vxc_snapshots_attach(n->snapshots, n->replica, n->fsm, n->store);
     vxc_supply_set_replica(n->supply, n->replica, n->fsm, n->store, n->log);
     vxc_cluster_set_replica(n->cluster, n->replica, n->fsm);

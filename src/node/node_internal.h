@@ -246,8 +246,11 @@ bool vxc_node_is_unused(const struct vxc_node *node);
 int vxc_node_discard_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
 int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
-/* Deletes the state, which must be closed. */
+/* Closes and deletes the state. A mark remains until it is forgotten, by which a start knows why
+ * the state is missing. */
 int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
+bool vxc_node_has_discarded_state(const struct vxc_node *node);
+void vxc_node_forget_discarded_state(const struct vxc_node *node);
 /* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
 bool vxc_node_discard_damaged(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const char prefix[] = "state.damaged-";
@@ -45,7 +46,31 @@ int vxc_node_discard_storage(struct vxc_node *n, struct vxc_error *err)
 
 int vxc_node_discard_state(struct vxc_node *n, struct vxc_error *err)
 {
-    return discard(n, "state", err);
+    char path[1200];
+    int rv;
+
+    vxc_store_close(n->store);
+    n->store = NULL;
+    rv = discard(n, "state", err);
+    vxc_identity_path(&n->identity, "discarded", path);
+    (void)mkdir(path, 0700); /* without it, a restart reports the missing state as corrupt */
+    return rv != 0 ? rv : vxc_identity_flush(&n->identity, err);
+}
+
+bool vxc_node_has_discarded_state(const struct vxc_node *n)
+{
+    char path[1200];
+
+    vxc_identity_path(&n->identity, "discarded", path);
+    return n->damage.is_missing && access(path, F_OK) == 0;
+}
+
+void vxc_node_forget_discarded_state(const struct vxc_node *n)
+{
+    char path[1200];
+
+    vxc_identity_path(&n->identity, "discarded", path);
+    vxc_image_remove_folder(path);
 }
 
 int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)

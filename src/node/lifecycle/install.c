@@ -202,6 +202,9 @@ static bool start_repair(struct vxc_node *n)
 
 int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
 {
+    if (vxc_node_has_discarded_state(n)) {
+        return start_repair(n) ? vxc_node_discard_state(n, err) : err->code;
+    }
     vxc_node_record_corruption(n, VXC_CORRUPTION_STATE);
     if (!start_repair(n)) {
         return err->code;

@@ -88,7 +88,7 @@ equal 'that save fails' 5 "$(cat "$work/status")"
 check 'and names the cause' grep 'incomplete.*read too slowly' "$work/err"
 
 rm "$work/single/filler"
-mount -o remount,size=2000m "$work/single"
+mount -o remount,size=800m "$work/single"
 begin_stalled_save
 check 'with enough space, the writer stops waiting for a stalled reader' churn_until snapshot_ready
 touch "$work/go"
@@ -96,11 +96,15 @@ wait "$saver"
 equal 'that save succeeds' 0 "$(cat "$work/status")"
 check 'its snapshot is valid' vxc snapshot verify "$work/slow.snap"
 
+is_full() {
+    cat /dev/zero >>"$work/single/filler" 2>/dev/null
+    ! load "more$SECONDS" 10 2>/dev/null && [ "$(status_value disk_headroom_bytes)" = 0 ]
+}
+eventually is_full || give_up 'the disk is full'
 node_stop
-leave_free single 70
 mkdir "$work/backups"
 node_start "$work/single/data" --backup "$work/backups"
-check 'a scheduled backup needs no space on the data disk' eventually grep -q backup_saved "$node_log"
+check 'scheduled backups start on a full data disk' eventually grep -q backup_saved "$node_log"
 node_stop
 umount "$work/single"
 rm -r "$work"/*.snap "$work/backups"
@@ -122,9 +126,14 @@ is_left_behind() {
 eventually is_left_behind || give_up 'the log is compacted'
 leave_free "$behind" 20 # it frees some of its log
 member_start "$behind"
-check 'a member without space for two states catches up' eventually member_said image_installed "$behind"
-check 'by deleting its outdated one' member_said 'state_discarded.*why=outdated' "$behind"
+has_discarded() {
+    member_said 'state_discarded.*why=outdated' "$behind"
+}
+check 'a member without space for two states deletes its outdated one' eventually has_discarded
+member_kill "$behind" # usually before it has the new one
+member_start "$behind"
 members_are_alike 'the outdated member'
+equal 'a restart meanwhile reports no corruption' '' "$(grep state_damaged "$work/$behind.log")"
 
 member_stop "$behind"
 for seed in 1 2 3 4 5 6 7 8; do damage_file "$work/$behind/state/data.mdb" garbage "$seed" >/dev/null; done
