@@ -131,8 +131,8 @@ static int check_limit(const struct vxc_replay *r, const struct vxc_fsm_catch_up
         (until->time_ms != UINT64_MAX && until->time_ms > r->last_time_ms)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "the requested point is after entry %" PRIu64
-                             ", the last that is known to be committed; run vxc status "
-                             "--checkpoint and retry, or use another member",
+                             ", the last that is known to be committed; check the point, or run "
+                             "vxc status --checkpoint and retry",
                              r->committed_index);
     }
     rv = until->position == 0 ? 0 : read_head(r->log, until->index + 1, &head, err);

@@ -116,6 +116,7 @@ check 'no data directory' fails 2 'not a vxcd data directory' vxc snapshot repla
 check 'no backup' fails 2 absent.snap vxc snapshot replay absent.snap no.snap --data 1
 check 'a truncated backup' fails 6 cut.snap vxc snapshot replay cut.snap no.snap --data 1
 check 'the backup as the output' fails 2 'is the backup' vxc snapshot replay backup.snap ./backup.snap --data 1
+check 'also from standard input' fails 2 'is the backup' vxc snapshot replay - "$PWD/backup.snap" --data 1 <backup.snap
 check 'a time without a zone' fails 2 'with its zone' "${replay[@]}" --until 2030-01-31T02:40:00
 check 'both limits' fails 2 'not both' "${replay[@]}" --until 9 --before 9
 check 'an invalid position' fails 2 INDEX.POSITION "${replay[@]}" --before 9.x

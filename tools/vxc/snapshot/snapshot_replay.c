@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct job {
     struct vxc_snapshot_input backup;
@@ -83,8 +84,10 @@ static int check_arguments(struct vxc_cli *cli)
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "specify the data directory of a member with --data DIR");
     }
-    if (stat(cli->argv[0], &backup) == 0 && stat(cli->argv[1], &output) == 0 &&
-        backup.st_dev == output.st_dev && backup.st_ino == output.st_ino) {
+    if ((strcmp(cli->argv[0], "-") == 0 ? fstat(STDIN_FILENO, &backup)
+                                        : stat(cli->argv[0], &backup)) == 0 &&
+        stat(cli->argv[1], &output) == 0 && backup.st_dev == output.st_dev &&
+        backup.st_ino == output.st_ino) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s is the backup; write to another file",
                             cli->argv[1]);
     }
