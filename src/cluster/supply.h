@@ -9,7 +9,7 @@
  *                    heartbeats pass between.
  *
  * The snapshots come from a separate instance of snapshot.h, so peers and clients do not wait for
- * each other. They are paced (pace.h), unless the cluster lacks redundancy or a transfer is at risk.
+ * each other. They are paced (pace.h), unless redundancy is lacking or a transfer is at risk.
  *
  * The log is held until the peer has replayed nearly all of it, or has made no progress for
  * VXC_SNAPSHOT_IDLE_MS. A transfer is abandoned when that log exceeds VXC_LOG_HELD_BYTES_MAX or the

@@ -61,8 +61,8 @@ enum vxc_cache_need {
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
                                enum vxc_cache_need need);
 /* The same with VXC_CACHE_WILL_USE, for a range with gaps. A gap between cached pages would be a
- * request of its own, so a run of uncached pages is omitted unless `is_needed` for its file offsets.
- * The runs are passed in order. Returns whether nothing was omitted. */
+ * request of its own, so uncached pages are read only if `is_needed` for their file offsets.
+ * It gets each run in order. Returns whether nothing was omitted. */
 bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *window, const void *address,
                                       size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),

@@ -31,8 +31,9 @@ struct vxc_store_copy {
 int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                          struct vxc_pages_progress progress, struct vxc_error *err);
 
-/* Returns `size` bytes, or fewer at the end. The first call takes long: `progress` paces and cancels
- * it. VXC_ECORRUPT, at the latest in place of the last bytes. Do not read after a failure. */
+/* Returns `size` bytes, or fewer at the end. The first call takes long: `progress` paces and
+ * cancels it. VXC_ECORRUPT, at the latest in place of the last bytes. Do not read after a
+ * failure. */
 int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
                         struct vxc_error *err);
 

@@ -1,6 +1,6 @@
 /* Any bytes as an image file: read to the end or refused with a code, never a crash, never more
  * memory than a header vouches for. Read twice: as they are, and with all checksums put right, so
- * that what lies behind them is reached. And as a stream in pieces, which must end like the file. */
+ * that what lies behind them is reached. And as a stream, which must end like the file. */
 #define _GNU_SOURCE /* memfd_create */
 #include "base/bytes.h"
 #include "base/crc.h"

@@ -11,7 +11,7 @@
 #include "sim.h"
 
 void replay_begin(struct world *world);
-/* Whether the history must record its digest after this entry. Any index is chosen in some seeds. */
+/* Whether the history must record its digest after this entry. Some seed picks any index. */
 bool replay_wants_digest(const struct world *world, uint64_t index);
 /* For --coverage. */
 bool replay_is_covered(const struct sim_counts *counts, enum sim_workload workload);

@@ -27,7 +27,7 @@ struct vxc_download {
 /* Can be repeated. VXC_ECORRUPT: the bytes that were put do not match the node's SHA-256. */
 int vxc_download_run(struct vxc_download *download, enum vxc_image_compression compression,
                      struct vxc_error *err);
-/* Updates `snapshot`. A put that blocks calls this regularly, so that the node keeps the snapshot. */
+/* Updates `snapshot`. A put that blocks calls this regularly, or the node drops the snapshot. */
 int vxc_download_poll(struct vxc_download *download, struct vxc_error *err);
 
 #endif

@@ -90,9 +90,10 @@ int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct v
  *
  *     init → vxc_pages_walk() → vxc_pages_copy_page() for each copied page, in order → deinit
  *
- * The copy is an LMDB file with the live pages in their original order, and no free pages. It has no
- * trace of deleted rows: every unused byte is zero, and every separator in a branch page is a prefix
- * of a live key. That needs facts from other pages, which the walk collects in 4 bytes per page. */
+ * The copy is an LMDB file with the live pages in their original order, and no free pages. It has
+ * no trace of deleted rows: every unused byte is zero, and every separator in a branch page is a
+ * prefix of a live key. That needs facts from other pages, which the walk collects in 4 bytes per
+ * page. */
 
 struct vxc_pages_progress {
     void *data;

@@ -155,7 +155,7 @@ static uint64_t verified_digest(void)
     return report.digest;
 }
 
-/* ---- the oracle: a parser that erases the live bytes of the copy, so only zeros may remain ---- */
+/* ---- the oracle: erases the live bytes of the copy, so only zeros may remain ---- */
 
 static struct {
     uint64_t pages, surplus_pages, separators;
