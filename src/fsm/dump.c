@@ -1,7 +1,9 @@
 #include "fsm/dump.h"
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "fsm/describe.h"
+#include "fsm/sessions/address.h"
 
 /* Rows looked at per page, shown or not. */
 enum { LOOKED_AT_MAX = VXC_SCAN_PAGE_ROWS_MAX };
@@ -81,6 +83,18 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
     return true;
 }
 
+/* The rows of an address are one line, which the page before `from` contained. Registrations that
+ * were added to it since then follow the cursor without their header. */
+static bool continues_address(enum vxc_database db, struct vxc_slice from, struct vxc_slice key)
+{
+    if (db != VXC_DB_REGISTRATIONS || from.size == 0 || from.data[0] != VXC_ADDRESS_TAG) {
+        return false;
+    }
+    const struct vxc_slice address = vxc_address_key_of(from);
+
+    return address.size != 0 && vxc_slice_has_prefix(key, address);
+}
+
 static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_slice from,
                           bool after)
 {
@@ -89,6 +103,9 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
     struct vxc_slice key, body;
 
     while (!dump->full && vxc_table_scan_next(scan, &key, &body)) {
+        if (continues_address(db, from, key) && !VXC_PLANTED(dump_resumes_in_address)) {
+            continue;
+        }
         const bool is_long = dump->looked_at++ >= LOOKED_AT_MAX ||
                              (dump->tail_size != 0 && vxc_page_is_stalled(&dump->page));
 

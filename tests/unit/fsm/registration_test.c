@@ -273,6 +273,40 @@ static void the_list_of_an_address_is_bounded(void **state)
     assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 0);
 }
 
+static void a_dump_continues_after_an_address_that_grew(void **state)
+{
+    static const char *const names[] = {"a", "ab", "b"};
+    enum { NAMES = sizeof names / sizeof names[0] };
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+    struct vxc_command add = {.op = VXC_OP_REGISTRATION_ADD, .key = text("n"), .value = text("d")};
+    struct vxc_command query = {.op = VXC_OP_DUMP, .b = 1ull << 32}; /* one line per page */
+    struct vxc_buffer cursor = {0};
+    size_t lines = 0;
+
+    do {
+        const struct vxc_result *r;
+
+        for (size_t i = 0; i < NAMES && lines < NAMES; i++) {
+            add.name = text(names[i]);
+            add.a++;
+            if (cursor.size == 0 || cursor.data[1] == VXC_DB_REGISTRATIONS) {
+                assert_int_equal(run_as(h, session, add)->code, 0);
+            }
+        }
+        r = harness_ask(h, query);
+        assert_int_equal(r->code, 0);
+        for (uint32_t i = 0; i < fixture_count(r->value); i += 2) {
+            lines += vxc_slice_equal(fixture_item(r->value, i), text("registrations"));
+        }
+        vxc_buffer_clear(&cursor);
+        assert_int_equal(vxc_buffer_append(&cursor, r->next.data, r->next.size), 0);
+        query.key = vxc_buffer_slice(&cursor);
+    } while (cursor.size != 0);
+    assert_int_equal(lines, NAMES);
+    vxc_buffer_free(&cursor);
+}
+
 static void addresses_up_to_64_kib_of_any_bytes(void **state)
 {
     static uint8_t address[VXC_NAME_SIZE_MAX];
@@ -367,6 +401,7 @@ int main(void)
         test(resync_refuses_what_it_cannot_do_as_a_whole),
         test(bad_registrations_are_refused),
         test(the_list_of_an_address_is_bounded),
+        test(a_dump_continues_after_an_address_that_grew),
         test(addresses_up_to_64_kib_of_any_bytes),
         test(list_pages_through_addresses),
         test(a_session_with_100000_addresses_ends_completely),
