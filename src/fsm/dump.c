@@ -83,16 +83,13 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
     return true;
 }
 
-/* The rows of an address are one line, which the page before `from` contained. Registrations that
- * were added to it since then follow the cursor without their header. */
-static bool continues_address(enum vxc_database db, struct vxc_slice from, struct vxc_slice key)
+/* The header key of the address that the cursor is in; size 0 = none. The previous page showed that
+ * address as one line. Registrations added to it since then follow the cursor without a header. */
+static struct vxc_slice address_at(enum vxc_database db, struct vxc_slice cursor)
 {
-    if (db != VXC_DB_REGISTRATIONS || from.size == 0 || from.data[0] != VXC_ADDRESS_TAG) {
-        return false;
-    }
-    const struct vxc_slice address = vxc_address_key_of(from);
-
-    return address.size != 0 && vxc_slice_has_prefix(key, address);
+    return db == VXC_DB_REGISTRATIONS && cursor.size != 0 && cursor.data[0] == VXC_ADDRESS_TAG
+               ? vxc_address_key_of(cursor)
+               : vxc_slice(NULL, 0);
 }
 
 static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_slice from,
@@ -100,10 +97,12 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
 {
     struct vxc_table_scan *scan =
         vxc_table_scan_open(dump->fsm->table, db, vxc_slice(NULL, 0), from, after);
+    const struct vxc_slice shown = address_at(db, from);
     struct vxc_slice key, body;
 
     while (!dump->full && vxc_table_scan_next(scan, &key, &body)) {
-        if (continues_address(db, from, key) && !VXC_PLANTED(dump_resumes_in_address)) {
+        if (shown.size != 0 && vxc_slice_has_prefix(key, shown) &&
+            !VXC_PLANTED(dump_resumes_in_address)) {
             continue;
         }
         const bool is_long = dump->looked_at++ >= LOOKED_AT_MAX ||
