@@ -1,9 +1,8 @@
 /* LMDB's compact copy of a state as a stream of bytes: the live pages in key order, which speeds up
  * the scans after a compaction. Snapshots use store_copy.h.
  *
- * LMDB copies itself on a thread of its own into a pipe, so that whoever reads the other end says
- * how fast it goes, where the bytes go, and when it is enough. The copy's read transaction pins
- * pages until the end.
+ * LMDB writes the copy into a pipe on a separate thread, so the reader controls its speed and
+ * destination, and can cancel it. The copy's read transaction pins pages until the end.
  *
  * LMDB neither checks nor prefetches the pages. A walk over the same commit does both, on the
  * reader's thread and slightly ahead of LMDB. */
@@ -17,15 +16,15 @@
 struct vxc_compact_copy {
     struct vxc_store *store; /* borrowed */
     pthread_t thread;        /* copies */
-    int from;                /* the pipe; -1 = nothing is under way */
+    int from;                /* the pipe; -1 = no copy is in progress */
     int to;                  /* the thread's, which closes it */
-    int rc;                  /* how the copy ended, in LMDB's words; the thread's until joined */
+    int rc;                  /* LMDB's result code; the thread's until joined */
     struct vxc_verify_walk *walk;
     uint64_t offset; /* bytes read so far */
 };
 
-/* Begins to copy the last commit. It returns when the first bytes are there: until then the caller
- * sees to it that nobody commits or closes the environment. On failure nothing is under way. */
+/* Begins to copy the last commit. It returns when the first bytes are available; until then, no
+ * thread may commit or close the environment. After a failure, no copy is in progress. */
 int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
                            struct vxc_error *err);
 

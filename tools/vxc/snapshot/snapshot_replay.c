@@ -1,6 +1,6 @@
 /* snapshot replay: a backup and the Raft log of a stopped or running member (fsm/replay.h).
  *
- * Entries carry cluster time, which never runs faster than real time but can stand still. So the
+ * Entries carry cluster time, which never runs faster than real time but can pause. So the
  * offset of the wall clock from it only grows. The member's time record gives the latest offset,
  * which dates no entry too early. The backup gives a lower bound, because the entry that follows it
  * was written after it was saved. */
