@@ -510,6 +510,11 @@ bool vxc_log_base_was_repaired(const struct vxc_log *log)
     return log->base_pair.repaired;
 }
 
+const char *vxc_log_trailing_corruption(const struct vxc_log *log)
+{
+    return log->trailing_corruption.code != 0 ? log->trailing_corruption.text : NULL;
+}
+
 uint64_t vxc_log_memory_bytes(const struct vxc_log *log)
 {
     return log->stats.bytes_in_memory;

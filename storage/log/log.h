@@ -214,6 +214,8 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats);
 
 /* Whether open found one copy of the base record corrupt and rewrote it. */
 bool vxc_log_base_was_repaired(const struct vxc_log *log);
+/* Describes the corruption for which open dropped the segments below the base; otherwise NULL. */
+const char *vxc_log_trailing_corruption(const struct vxc_log *log);
 
 /* About how many bytes the entries behind index take. */
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index);

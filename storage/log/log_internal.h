@@ -147,6 +147,7 @@ struct vxc_log {
     struct vxc_log_base base;
     uint8_t *configuration; /* owned; base and record point to it */
     struct compaction_job compaction;
+    struct vxc_error trailing_corruption; /* for which open dropped the trailing log */
     /* what the log holds */
     uint64_t first_index;
     uint64_t preceding_term; /* of entry first_index - 1 when the log was opened; 0 = unknown */

@@ -16,6 +16,9 @@
  *
  * Searching only the in-flight window would suffice for torn writes. The full search also finds
  * corruption that extends beyond that window.
+ *
+ * The state covers the trailing log, so corruption there need not stop the node: a writable log
+ * drops its trailing segments, as a compaction would.
  */
 #include "storage/log/log_internal.h"
 
@@ -46,6 +49,7 @@ struct found {
 struct scan {
     struct vxc_log *log;
     struct vxc_error *err;
+    bool may_write;
     struct found *files; /* in order of number, from record.first_segment on */
     size_t file_count, file_capacity;
     /* the window, for one segment at a time */
@@ -85,13 +89,13 @@ static int note_file(struct scan *s, const char *name)
     if (!vxc_log_segment_parse(name, &f.number, &f.first_index)) {
         size_t length = strlen(name);
         bool part = length > 5 && strcmp(name + length - 5, ".part") == 0;
-        if (part && !s->log->read_only) {
+        if (part && s->may_write) {
             (void)unlinkat(s->log->folder, name, 0); /* a leftover; harmless if it stays */
         }
         return 0;
     }
     if (f.number < s->log->record.first_segment) {
-        if (!s->log->read_only) {
+        if (s->may_write) {
             (void)log_spare_salvage(s->log, name); /* dropped before; harmless if it stays */
         }
         return 0;
@@ -734,20 +738,42 @@ static int recover(struct scan *s)
     if (rv == 0) {
         rv = check_base(s);
     }
-    if (rv == 0 && !log->read_only) {
+    if (rv == 0 && s->may_write) {
         rv = cut(s);
     }
-    if (rv == 0 && !log->read_only) {
+    if (rv == 0 && s->may_write) {
         rv = open_current(s);
     }
     return rv;
 }
 
-int log_recover(struct vxc_log *log, struct vxc_error *err)
+/* The number of the first segment after the trailing log, judged by the names of the files. */
+static uint64_t first_needed_segment(const struct scan *s)
 {
-    struct scan s = {.log = log, .err = err, .fd = -1, .evidence = log->record.durable_sequence};
+    const struct vxc_log_base_record *record = &s->log->record;
+    uint64_t number = record->first_segment;
+
+    for (size_t i = 0; i < s->file_count && s->files[i].number <= record->head_segment; i++) {
+        if (s->files[i].first_index <= record->index + 1) {
+            number = s->files[i].number;
+        }
+    }
+    return number;
+}
+
+/* Replaces what the log holds with the result of one scan. Sets *needed_segment even on failure. */
+static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segment,
+                    struct vxc_error *err)
+{
+    struct scan s = {.log = log,
+                     .err = err,
+                     .may_write = may_write,
+                     .fd = -1,
+                     .evidence = log->record.durable_sequence};
     int rv;
 
+    log_segment_deinit(log);
+    vxc_log_index_deinit(&log->index);
     log->first_index = log->record.index + 1;
     log->last_index = log->record.index;
     log->last_term = log->record.term;
@@ -766,7 +792,24 @@ int log_recover(struct vxc_log *log, struct vxc_error *err)
     if (s.fd >= 0) {
         (void)close(s.fd); /* opened for reading */
     }
+    *needed_segment = first_needed_segment(&s);
     vxc_disk_memory_free(s.window);
     vxc_free(s.files);
     return rv;
+}
+
+int log_recover(struct vxc_log *log, struct vxc_error *err)
+{
+    uint64_t needed;
+    int rv = scan_log(log, !log->read_only, &needed, err);
+
+    if (rv != VXC_ECORRUPT || log->read_only || needed == log->record.first_segment ||
+        VXC_PLANTED(corrupt_trailing_log_is_fatal)) {
+        return rv;
+    }
+    log->trailing_corruption = *err;
+    log->record.first_segment = needed;
+    rv = scan_log(log, false, &needed, err); /* nothing changes unless the rest is intact */
+    rv = rv != 0 ? rv : log_base_store_first(log, log->record, err);
+    return rv != 0 ? rv : scan_log(log, true, &needed, err);
 }

@@ -366,5 +366,5 @@ void log_segment_deinit(struct vxc_log *log)
     }
     vxc_free(log->segments);
     log->segments = NULL;
-    log->segment_count = 0;
+    log->segment_count = log->segment_capacity = 0;
 }

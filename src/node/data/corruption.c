@@ -48,8 +48,14 @@ static void record_copy(struct vxc_node *n, const char *directory)
     vxc_node_record_corruption(n, VXC_CORRUPTION_LOG);
 }
 
-void vxc_node_record_repaired_copies(struct vxc_node *n)
+void vxc_node_record_log_repairs(struct vxc_node *n)
 {
+    const char *corruption = n->log != NULL ? vxc_log_trailing_corruption(n->log) : NULL;
+
+    if (corruption != NULL) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_RETAINED_LOG_DROPPED, "why=\"%s\"", corruption);
+        vxc_node_record_corruption(n, VXC_CORRUPTION_LOG);
+    }
     if (n->log != NULL && vxc_log_base_was_repaired(n->log)) {
         record_copy(n, "log");
     }

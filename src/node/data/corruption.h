@@ -28,8 +28,8 @@ void vxc_node_load_corruption(struct vxc_node *node);
 /* Counts one detection and saves the counters. On the node's loop, or during its start. */
 void vxc_node_record_corruption(struct vxc_node *node, enum vxc_corruption_kind kind);
 
-/* Records and logs the copies of the vote and of the log's base record that opening repaired. */
-void vxc_node_record_repaired_copies(struct vxc_node *node);
+/* Records and logs the corruption that opening the Raft log and the vote repaired. */
+void vxc_node_record_log_repairs(struct vxc_node *node);
 
 /* The on_corrupt hook of snapshots and of fetches. */
 void vxc_node_on_corrupt_snapshot(void *node);

@@ -198,7 +198,7 @@ static int open_storage(struct vxc_node *n, struct vxc_error *err)
     if (rv != 0 && n->damage.is_in_state) {
         rv = vxc_node_begin_repair(n, err);
     }
-    vxc_node_record_repaired_copies(n);
+    vxc_node_record_log_repairs(n);
     return rv;
 }
 

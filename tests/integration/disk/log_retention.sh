@@ -59,6 +59,19 @@ overwrite 20 1000000
 soon 'a full disk takes it, and rejects no write' \
     '.log.retained_bytes == 0 and (.write_rejections_total | add) == 0 and .recovery.since_unix_ms == null'
 check 'vxc status shows that' grep -E '^recovery.window +none' <(vxc -o table status)
+
+rm "$work/disk/balloon"
+overwrite 170 1000000
+vxc map put m k last
+soon 'the log is retained again' '.log.retained_bytes > 0'
+node_kill
+segments=("$work"/disk/data/log/*.log)
+dd if=/dev/zero of="${segments[0]}" bs=4096 seek=1 count=1 conv=notrunc status=none
+start
+equal 'a node starts although its retained log is corrupt' last "$(vxc map get m k)"
+check 'and logs the file' grep -F "retained_log_dropped node=1 why=\"${segments[0]}: offset 4096" "$node_log"
+check 'which it has deleted' [ ! -e "${segments[0]}" ]
+check 'and counts the corruption' holds '.corruption.log_total == 1'
 node_stop
 rm -r "$work"/disk/* "$work"/backups/*
 

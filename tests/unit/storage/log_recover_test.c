@@ -359,6 +359,84 @@ static void a_missing_segment_is_damage_wherever_it_was(void **state)
     folder_remove(path);
 }
 
+/* Flips a bit in the first unit or the header of a segment file, or removes the file. */
+static void corrupt_segment(const struct image *whole, size_t file, int kind, const char *path)
+{
+    const size_t at = kind == 0 ? VXC_LOG_BLOCK_SIZE + 20 : 100;
+    char name[2 * PATH_SIZE];
+
+    whole->file[file].bytes[at] ^= 1;
+    image_write(whole, path);
+    whole->file[file].bytes[at] ^= 1;
+    if (kind == 2) {
+        snprintf(name, sizeof name, "%s/%s", path, whole->file[file].name);
+        assert_int_equal(unlink(name), 0);
+    }
+}
+
+static void only_corruption_of_needed_segments_is_fatal(void **state)
+{
+    enum { BASE = 60, LAST = 90 };
+    struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
+    struct vxc_log_options read_only = options;
+    const struct vxc_log_base base = {
+        .index = BASE, .term = 1, .configuration = vxc_slice("conf", 4)};
+    char path[PATH_SIZE];
+    struct vxc_log_stats stats;
+    struct image whole;
+    struct vxc_log *log;
+    uint64_t seed = 8;
+    uint64_t dropped = 0;
+
+    (void)state;
+    read_only.read_only = true;
+    folder_make_fast(path);
+    log = log_open_ok(path, &options);
+    fill(log, 1, LAST, 9000, &seed);
+    assert_int_equal(compact_and_wait(log, &base, UINT64_MAX, NULL), 0);
+    vxc_log_stats(log, &stats);
+    assert_in_range(stats.segments_trailing, 3, stats.segments - 2);
+    assert_null(vxc_log_trailing_corruption(log));
+    vxc_log_close(log);
+    image_load(&whole, path);
+    for (size_t i = 0; i < 3 * whole.count; i++) {
+        uint64_t number, first_index;
+        struct image before, after;
+
+        if (!vxc_log_segment_parse(whole.file[i / 3].name, &number, &first_index) ||
+            first_index > LAST) {
+            continue;
+        }
+        corrupt_segment(&whole, i / 3, (int)(i % 3), path);
+        assert_int_equal(vxc_log_open(path, &read_only, &log, NULL), VXC_ECORRUPT);
+        if (number > stats.segments_trailing) {
+            image_load(&before, path);
+            assert_int_equal(vxc_log_open(path, &options, &log, NULL), VXC_ECORRUPT);
+            image_load(&after, path);
+            assert_int_equal(after.count, before.count);
+            for (size_t j = 0; j < before.count; j++) {
+                assert_memory_equal(after.file[j].bytes, before.file[j].bytes, before.file[j].size);
+            }
+            image_free(&before);
+            image_free(&after);
+            continue;
+        }
+        log = log_open_ok(path, &options);
+        assert_non_null(strstr(vxc_log_trailing_corruption(log), path));
+        assert_in_range(vxc_log_first_index(log), 2, BASE + 1);
+        entry_append(log, 2, 100);
+        vxc_log_close(log);
+        log = log_open_ok(path, &options);
+        assert_null(vxc_log_trailing_corruption(log));
+        entries_are_right(log, vxc_log_first_index(log), LAST + 1);
+        vxc_log_close(log);
+        dropped++;
+    }
+    assert_int_equal(dropped, 3 * stats.segments_trailing);
+    image_free(&whole);
+    folder_remove(path);
+}
+
 static void a_newer_format_is_named_and_left_alone(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
@@ -885,6 +963,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(every_block_of_a_closed_log_matters),
         cmocka_unit_test(corruption_is_reported_with_its_file_offset),
         cmocka_unit_test(a_missing_segment_is_damage_wherever_it_was),
+        cmocka_unit_test(only_corruption_of_needed_segments_is_fatal),
         cmocka_unit_test(a_newer_format_is_named_and_left_alone),
         cmocka_unit_test(a_segment_of_another_log_is_foreign),
         cmocka_unit_test(power_cuts_lose_nothing_durable),
