@@ -19,6 +19,10 @@ enum {
     SPACE_WAIT_MS = 5000, /* for the disk space that its commit needs */
 };
 
+#define TEXT_SPACE_NEEDED                                                                          \
+    "the writes since the start of the snapshot have filled the data disk; free disk space on "    \
+    "the node, or retry under a lighter load"
+
 enum state {
     QUEUED,
     COMMITTING,
@@ -40,6 +44,7 @@ struct snapshot {
     uint64_t asked_ms, read_ms; /* the owner's last request, and its last read */
     uint64_t behind_ms;         /* for which the writer has waited for the reader */
     uint64_t first_headroom;    /* when the writer started */
+    bool yields_space;          /* a save: that is why it is canceled */
     struct vxc_error err;       /* FAILED */
 
     /* Shared with the thread. It frees the spool, which the loop uses until it closes it. */
@@ -175,6 +180,9 @@ static void collect(struct snapshot *s)
 
     if (s->state == WRITING && atomic_load(&s->is_written)) {
         s->err = s->write_err;
+        if (s->err.code == VXC_ECANCELED && s->yields_space) {
+            (void)vxc_error_set(&s->err, VXC_ENOSPC, TEXT_SPACE_NEEDED);
+        }
         if (s->err.code == VXC_ECORRUPT && options->on_corrupt != NULL) {
             options->on_corrupt(options->data);
         }
@@ -415,7 +423,8 @@ static void await_commit(struct snapshot *s)
 {
     const int rv = vxc_replica_asked_commit(s->all->replica, s->index);
 
-    if (rv == 0 && are_others_released(s->all)) {
+    if (rv == 0 && are_others_released(s->all) &&
+        !vxc_replica_needs_pinned_pages(s->all->replica)) {
         start_writing(s);
     } else if (rv == VXC_ENOSPC && now_ms(s->all) - s->began_ms > SPACE_WAIT_MS) {
         fail(s, rv, "not enough disk space to commit the state for the snapshot");
@@ -478,6 +487,18 @@ static void pace(struct snapshot *s, uint64_t log_bytes)
     }
 }
 
+/* A save reports its outcome only after its thread has ended, which may still complete the file. */
+static void yield_space(struct snapshot *s)
+{
+    if (s->target == NULL) {
+        fail(s, VXC_ENOSPC, TEXT_SPACE_NEEDED);
+        return;
+    }
+    s->yields_space = true;
+    vxc_pace_end(&s->pace);
+    atomic_store(&s->is_canceled, true);
+}
+
 static void turn(struct snapshot *s, uint64_t log_bytes)
 {
     const uint64_t now = now_ms(s->all);
@@ -495,6 +516,9 @@ static void turn(struct snapshot *s, uint64_t log_bytes)
     }
     if ((s->state == WRITING || s->state == READY) && vxc_pace_is_due(&s->pace, now)) {
         pace(s, log_bytes);
+    }
+    if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->all->replica)) {
+        yield_space(s);
     }
 }
 

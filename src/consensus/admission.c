@@ -19,6 +19,9 @@ const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
     [VXC_WAIT_RECLAIM] =
         {VXC_EBUSY, "reclaim",
          "busy: a disk is full, but earlier writes may still free space; retry later"},
+    [VXC_WAIT_SNAPSHOT] =
+        {VXC_EBUSY, "snapshot",
+         "busy: the disk is full, and a snapshot is being aborted to free space; retry later"},
     [VXC_WAIT_QUOTA] = {VXC_EBUSY, "quota",
                         "busy: the state is near its quota, and earlier writes or removals are "
                         "pending; retry later"},
@@ -100,6 +103,9 @@ static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
             return VXC_WAIT_RECLAIM;
         }
         return disk == VXC_SPACE_FULL ? VXC_REJECT_DISK_FULL : VXC_REJECT_QUORUM_DISK_FULL;
+    }
+    if (disk == VXC_SPACE_HELD) {
+        return VXC_WAIT_SNAPSHOT;
     }
     return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_quota(facts, request, 0);
 }

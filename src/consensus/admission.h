@@ -19,6 +19,7 @@ enum vxc_admission {
     VXC_WAIT_LOG_GROWTH,
     VXC_WAIT_STATE_COMMIT,
     VXC_WAIT_RECLAIM,
+    VXC_WAIT_SNAPSHOT,
     VXC_WAIT_QUOTA,
     VXC_WAIT_COMMIT_BACKLOG,
     VXC_WAIT_WRITE_QUEUE, /* decided by the gateway; see vxc_replica_queue_space() */

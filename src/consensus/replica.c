@@ -336,7 +336,7 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
     /* Not only the entries stay while they are held, but the base as well: the engine anchors its
      * heartbeats at it, and who has installed an older image than that would be sent another
      * one. */
-    if (replica->held_index < synced->index &&
+    if (replica->held_index < synced->index && !vxc_replica_needs_held_space(replica) &&
         !vxc_replica_is_stalled(replica, VXC_WAIT_LOG_TRUNCATION)) {
         return;
     }

@@ -220,8 +220,10 @@ uint64_t vxc_replica_base_index(const struct vxc_replica *replica);
 void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t peer,
                              const struct vxc_log_base *image);
 /* The log keeps all entries behind `index`, and its base stays at or below it, until it is held
- * anew or released (UINT64_MAX), or until writes wait for a truncation on a full disk. */
+ * anew or released (UINT64_MAX), or until writes need its disk space. */
 void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index);
+/* Whether the snapshots that are being written must end, because writes need their pages. */
+bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica);
 
 /* ---- members ---- */
 

@@ -701,6 +701,8 @@ static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
 
 /* ---- replica_space.c ---- */
 
+/* Whether writes need the disk space that snapshots hold in the state file or in the log. */
+bool vxc_replica_needs_held_space(const struct vxc_replica *replica);
 /* Measures the disk and acts on it; returns ms until it wants to be called again. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
 /* Starts to give a small node the segments for the largest entry, and its whole reserve. */

@@ -136,8 +136,9 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
-    s->disk.log_can_shrink = replica->held_index == UINT64_MAX && !replica->freeze.no_space &&
-                             replica->base_retry_ms == 0 && stats.segments > 1;
+    s->disk.log_can_shrink =
+        !replica->freeze.no_space && replica->base_retry_ms == 0 && stats.segments > 1;
+    s->disk.log_is_held = replica->held_index != UINT64_MAX;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
@@ -189,6 +190,21 @@ static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
 bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
 {
     return replica->space.tight;
+}
+
+/* A follower admits no writes, but would soon decline entries. */
+bool vxc_replica_needs_held_space(const struct vxc_replica *replica)
+{
+    const struct vxc_space_backlog none = {0};
+
+    return vxc_replica_is_stalled(replica, VXC_WAIT_SNAPSHOT) ||
+           (replica->space.known &&
+            vxc_space_judge(&replica->space.disk, &none, 0) == VXC_SPACE_HELD);
+}
+
+bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica)
+{
+    return vxc_space_pinned(&replica->space.disk) != 0 && vxc_replica_needs_held_space(replica);
 }
 
 void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size)

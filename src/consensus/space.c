@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/order.h"
+#include "base/planted.h"
 
 enum {
     /* The segment that awaits a commit, the current one and the spare. */
@@ -96,6 +97,12 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
             extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
+/* A full disk gains nothing from less, and still needs its backups. */
+uint64_t vxc_space_pinned(const struct vxc_space *space)
+{
+    return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;
+}
+
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size)
 {
@@ -109,8 +116,14 @@ enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
     if (fits(space, 0, pending, size) && fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FITS;
     }
-    return fits(space, log_excess, VXC_DISK_HYSTERESIS_BYTES, size) ? VXC_SPACE_WAIT
-                                                                    : VXC_SPACE_FULL;
+    if (fits(space, space->log_is_held ? space->log_dropped : log_excess, VXC_DISK_HYSTERESIS_BYTES,
+             size)) {
+        return VXC_SPACE_WAIT;
+    }
+    return fits(space, log_excess + vxc_space_pinned(space), VXC_DISK_HYSTERESIS_BYTES, size) &&
+                   !VXC_PLANTED(space_snapshot_rejects_writes)
+               ? VXC_SPACE_HELD
+               : VXC_SPACE_FULL;
 }
 
 enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,

@@ -22,6 +22,7 @@ struct vxc_space {
     uint64_t log;         /* all segments, the spare included */
     uint64_t log_dropped; /* other segments, whose space becomes free when it is needed */
     bool log_can_shrink;  /* the next commit and sync will drop segments */
+    bool log_is_held;     /* but only if a snapshot transfer is abandoned */
     bool log_is_one_file; /* there was no space for its second segment */
 };
 
@@ -35,6 +36,7 @@ struct vxc_space_backlog {
 enum vxc_space_verdict {
     VXC_SPACE_FITS,
     VXC_SPACE_WAIT, /* it may fit once the backlog is committed */
+    VXC_SPACE_HELD, /* it may fit once the snapshots in progress release their pages and log */
     VXC_SPACE_FULL,
 };
 
@@ -42,7 +44,10 @@ enum vxc_space_verdict {
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
-/* The same for session state, which may use a quarter of the preallocated reserve, and whatever
+/* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
+uint64_t vxc_space_pinned(const struct vxc_space *space);
+
+/* vxc_space_judge() for session state, which may use a quarter of the preallocated reserve, and whatever
  * else the deletes of a small state cannot need. */
 enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,

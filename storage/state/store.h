@@ -203,9 +203,10 @@ struct vxc_store_space {
     uint64_t live;         /* in pages that are in use */
     bool has_garbage;      /* rows of cleared objects are still part of `live` */
     bool compacting;       /* the other figures may date from before the compaction */
-    /* Both 0 while the file system and the map have VXC_DISK_PLENTY_BYTES free: */
+    /* All 0 while the file system and the map have VXC_DISK_PLENTY_BYTES free: */
     uint64_t reusable;   /* in free pages that no reader pins */
     uint64_t contiguous; /* in the longest run of those */
+    uint64_t pinned;     /* in the other free pages, if a snapshot is the oldest reader */
 };
 /* False for a store without a reserve, and on a file system that does not report its size. */
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);

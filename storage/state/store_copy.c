@@ -22,6 +22,7 @@ static int pin(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
     int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &copy->txn);
     int rv;
 
+    atomic_fetch_add(&copy->store->copies, copy->txn != NULL);
     rc = rc != 0 ? rc : mdb_env_get_fd(copy->store->env, &copy->file.fd);
     if (rc != 0) {
         return failed(copy, rc, err);
@@ -176,6 +177,7 @@ void vxc_store_copy_end(struct vxc_store_copy *copy)
     vxc_cache_window_close(&copy->window); /* first, because the transaction keeps the map */
     if (copy->txn != NULL) {
         mdb_txn_abort(copy->txn);
+        atomic_fetch_sub(&copy->store->copies, 1);
     }
     vxc_pages_copy_deinit(&copy->pages);
     vxc_free(copy->buffer);

@@ -155,6 +155,7 @@ struct vxc_store {
     atomic_bool reserve_is_whole; /* not only its first part is preallocated */
     bool reserve_due;             /* that is new, and the storage thread has yet to act on it */
     uint64_t allocated_bytes;     /* of the file, with the reserve behind its end; 0 = unknown */
+    atomic_uint copies;           /* store_copy.h: those that pin a commit */
     struct vxc_store_job job;
     struct vxc_store_stats stats;
     int event_fd;

@@ -239,8 +239,12 @@ static bool can_read(const struct vxc_store *store, const struct vxc_store_space
 static void count_free_pages(struct vxc_store *store, struct vxc_store_space *space)
 {
     const struct vxc_store_free_pages *pages = &store->free_pages;
+    const uint64_t file = vxc_store_file_bytes(store);
+    const uint64_t unused = file - vxc_min_u64(file, space->live);
+    struct vxc_lmdb_readers readers;
     MDB_envinfo info;
     uint64_t oldest;
+    bool has_copies;
     bool committed;
 
     (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
@@ -250,18 +254,19 @@ static void count_free_pages(struct vxc_store *store, struct vxc_store_space *sp
     if (vxc_min_u64(space->disk_free, space->map_free) >= VXC_DISK_PLENTY_BYTES + space->reserve) {
         return;
     }
-    oldest = vxc_min_u64(oldest, oldest_read(store));
-    if (pages->txnid != info.me_last_txnid || pages->oldest != oldest) {
-        if (!can_read(store, space, committed) || !measure_free_pages(store, oldest)) {
-            const uint64_t file = vxc_store_file_bytes(store);
-
-            space->reusable =
-                oldest < info.me_last_txnid ? 0 : file - vxc_min_u64(file, space->live);
-            return;
-        }
+    has_copies = atomic_load(&store->copies) > 0; /* first, so that an ending one still counts */
+    readers = vxc_lmdb_readers(store->env, store->env_pid);
+    oldest = vxc_min_u64(oldest, vxc_min_u64(readers.own_txnid, readers.other_txnid));
+    if ((pages->txnid == info.me_last_txnid && pages->oldest == oldest) ||
+        (can_read(store, space, committed) && measure_free_pages(store, oldest))) {
+        space->reusable = pages->reusable;
+        space->contiguous = pages->contiguous;
+    } else {
+        space->reusable = oldest < info.me_last_txnid ? 0 : unused;
     }
-    space->reusable = pages->reusable;
-    space->contiguous = pages->contiguous;
+    if (has_copies && oldest < vxc_min_u64(readers.other_txnid, info.me_last_txnid)) {
+        space->pinned = unused - vxc_min_u64(unused, space->reusable);
+    }
 }
 
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)

@@ -17,10 +17,14 @@ if(VXC_TESTS)
     target_link_libraries(findings_page PRIVATE vxc_page)
     add_executable(start_embedded disk/start_embedded.c)
     target_link_libraries(start_embedded PRIVATE vxc_node)
+    add_executable(save_embedded disk/save_embedded.c)
+    target_link_libraries(save_embedded PRIVATE vxc_node)
     # Preloaded into a program: a loader that takes a variable away and a clock that jumps (process.sh), a
     # disk that promises and does not keep (powercut.sh), one whose i-th call fails (io_errors.sh), a
-    # clock that is wrong (restore_tokens.sh), and a loop that stands still (admin.sh).
-    foreach(source node/forget_tunables node/jump_clock node/stand_still disk/no_flush disk/fail_io cluster/wrong_clock)
+    # clock that is wrong (restore_tokens.sh), a loop that stands still (admin.sh), and slow compression
+    # (snapshot_space.sh).
+    foreach(source node/forget_tunables node/jump_clock node/stand_still disk/no_flush disk/fail_io disk/slow_zlib
+        cluster/wrong_clock)
         get_filename_component(shim ${source} NAME)
         add_library(${shim} MODULE ${source}.c)
         set_target_properties(${shim} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY

@@ -72,7 +72,7 @@ churn_until() {
 # ---- one node ----
 
 disk single 500
-node_start "$work/single/data"
+VXC_NODE_WRAPPER='env LD_PRELOAD=slow_zlib.so' node_start "$work/single/data"
 load m "$state_mb" || give_up 'the state is written'
 leave_free single 70
 check 'a snapshot larger than the free space is saved to a file' vxc snapshot save "$work/file.snap"
@@ -86,6 +86,25 @@ touch "$work/go"
 wait "$saver"
 equal 'that save fails' 5 "$(cat "$work/status")"
 check 'and names the cause' grep 'incomplete.*read too slowly' "$work/err"
+
+vxc -q snapshot save "$work/file.snap" --compression zlib 2>"$work/err" &
+saver=$!
+check 'a slow writer gives up its pages too' churn_until 'snapshot_failed.*have filled the data disk'
+wait "$saver"
+equal 'that save fails, and no write was refused' '5 0' "$? $writes_failed"
+
+node_stop
+rm -f "$work/single/data/endpoint"
+LD_PRELOAD=slow_zlib.so save_embedded "$work/single/data" "$work/embedded.snap" >"$work/out" 2>"$node_log" &
+node=$!
+eventually test -s "$work/single/data/endpoint" || give_up 'an embedded node starts'
+VERTX_CLUSTER_ENDPOINTS=$(cat "$work/single/data/endpoint")
+check 'so does the save of an embedded node' churn_until 'snapshot_failed.*have filled the data disk'
+check 'it reports no space' eventually grep -q ENOSPC "$work/out"
+equal 'and leaves no file' '' "$(find "$work" -maxdepth 1 -name '*embedded*')"
+equal 'no write was refused' 0 "$writes_failed"
+node_kill
+node_start "$work/single/data"
 
 rm "$work/single/filler"
 mount -o remount,size=800m "$work/single"

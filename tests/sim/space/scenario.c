@@ -17,6 +17,9 @@ enum {
     OVERWRITTEN_KEYS = 20,
     OVERWRITES = 900,         /* more than the log has space for */
     RETENTION_DISK_MIB = 400, /* more, so that the log of all overwrites is retained */
+    HELD_DISK_MIB = 50,       /* more after it is full, for a log beyond the usual segments */
+    HELD_WRITES_PER_KEY = 4,  /* so that the log grows faster than the state */
+    USUAL_SEGMENTS = 3,       /* that admission sets aside for the log */
 };
 
 /* ---- the environment ---- */
@@ -127,6 +130,7 @@ static uint64_t fill(struct space_run *space)
 
     space->phase = "fill";
     space->may_reject = true;
+    space->was_rejected = false;
     for (uint64_t key = 0; !space->was_rejected; key++) {
         writer_send(space, VXC_OP_MAP_PUT, key, sim_chance(&world->load, 990) ? first : second);
     }
@@ -228,6 +232,32 @@ static void yield_retained_log(struct space_run *space)
     writer_drain(space);
 }
 
+/* A transfer holds the log, which takes the space that the state needs to grow. */
+static void yield_held_log(struct space_run *space)
+{
+    struct world *world = space->world;
+    const uint64_t keys = fill(space);
+    struct vxc_log_stats log;
+
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        world->nodes[id].disk.size += HELD_DISK_MIB * VXC_MIB;
+    }
+    (void)headroom(space);
+    hold_log(space);
+    space->phase = "giving up held log";
+    space->may_reject = true;
+    space->was_rejected = false;
+    for (uint64_t i = 0; !space->was_rejected; i++) {
+        writer_send(space, VXC_OP_MAP_PUT, keys + i / HELD_WRITES_PER_KEY, OVERWRITE_SIZE);
+    }
+    vxc_log_stats(writer_await_primary(space)->log, &log);
+    if (log.bytes_on_disk > USUAL_SEGMENTS * log.segment_size) {
+        sim_violation(world, "space: a write is rejected while %" PRIu64 " bytes of log are held",
+                      log.bytes_on_disk);
+    }
+    writer_drain(space);
+}
+
 void space_run(struct world *world)
 {
     static struct space_run space;
@@ -265,6 +295,8 @@ void space_run(struct world *world)
     check_emptied(&space, new_headroom);
     if (world->seed % 2 == 0) {
         yield_retained_log(&space);
+    } else {
+        yield_held_log(&space);
     }
 }
 

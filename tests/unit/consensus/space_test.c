@@ -81,6 +81,25 @@ static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
     assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
 }
 
+static void the_space_of_snapshots_delays_a_write(void **state)
+{
+    struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    space.state.disk_free -= MIB;
+    space.state.pinned = space.state.reserve / 4;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FULL);
+    space.state.pinned++;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_HELD);
+    assert_int_equal(vxc_space_judge(&space, &idle, space.state.pinned), VXC_SPACE_FULL);
+
+    space.state.pinned = 0;
+    space.log = 4 * space.segment;
+    space.state.disk_free -= space.segment;
+    space.log_can_shrink = space.log_is_held = true;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_HELD);
+}
+
 static void scattered_free_pages_take_only_small_values(void **state)
 {
     struct vxc_space space = with_headroom(0);
@@ -193,6 +212,7 @@ int main(void)
         cmocka_unit_test(a_small_map_limits_writes_like_a_small_disk),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),
+        cmocka_unit_test(the_space_of_snapshots_delays_a_write),
         cmocka_unit_test(scattered_free_pages_take_only_small_values),
         cmocka_unit_test(a_scattered_reserve_takes_a_session_value_of_a_few_pages),
         cmocka_unit_test(a_follower_goes_further_than_a_primary),
