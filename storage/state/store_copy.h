@@ -1,4 +1,4 @@
-/* One commit of a state as a stream of bytes: an LMDB file with only live data (lmdb/pages.h).
+/* One commit of a state as a stream of bytes: an LMDB file with only live data (lmdb/page_copy.h).
  *
  *     begin → read until it returns fewer bytes than requested → end
  *
@@ -8,7 +8,7 @@
 #ifndef VXC_STORAGE_STATE_STORE_COPY_H
 #define VXC_STORAGE_STATE_STORE_COPY_H
 
-#include "storage/state/lmdb/pages.h"
+#include "storage/state/lmdb/page_copy.h"
 #include "storage/state/store.h"
 
 /* All fields are private. */

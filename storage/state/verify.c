@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "storage/disk/prefetch.h"
-#include "storage/state/lmdb/pages.h"
+#include "storage/state/lmdb/page_copy.h"
 #include "storage/state/store_internal.h"
 
 /* ---- in the child: the sums ---- */

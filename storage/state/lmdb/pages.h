@@ -72,6 +72,8 @@ bool vxc_pages_complete(const struct vxc_pages_meta *meta);
 typedef int (*vxc_pages_row_cb)(void *data, struct vxc_slice database, struct vxc_slice key,
                                 struct vxc_slice value, struct vxc_error *err);
 
+struct vxc_pages_copy; /* page_copy.h */
+
 struct vxc_pages_visitor {
     void *data;
     vxc_pages_row_cb on_row;
@@ -85,46 +87,5 @@ struct vxc_pages_visitor {
  * the offset of the page. */
 int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct vxc_pages_meta *meta,
                    const struct vxc_pages_visitor *visitor, struct vxc_error *err);
-
-/* ---- copying a commit ----
- *
- *     init → vxc_pages_walk() → vxc_pages_copy_page() for each copied page, in order → deinit
- *
- * The copy is an LMDB file with the live pages in their original order, and no free pages. It has
- * no trace of deleted rows: every unused byte is zero, and every separator in a branch page is a
- * prefix of a live key. That needs facts from other pages, which the walk collects in 4 bytes per
- * page. */
-
-struct vxc_pages_progress {
-    void *data;
-    /* Called after about every 256 KiB that the walk has verified, with their total. A code other
-     * than 0 ends the walk. May be NULL. */
-    int (*on_progress)(void *data, uint64_t bytes, struct vxc_error *err);
-};
-
-struct vxc_pages_copy {
-    const char *path; /* borrowed; for messages */
-    struct vxc_pages_meta meta;
-    uint64_t end_page; /* follows the last copied page of the source; set by the walk */
-    /* private */
-    struct vxc_pages_progress progress;
-    struct vxc_pages_note *notes; /* for each page of the source */
-    uint32_t *ranks;              /* for each group of notes, the copied pages before it */
-    uint64_t page_count;          /* of the copy */
-    uint64_t checksum;            /* of what the walk has read, less what has been copied */
-};
-
-/* VXC_ENOMEM, VXC_ETOOBIG, VXC_ECORRUPT. */
-int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
-                        const struct vxc_pages_meta *meta, struct vxc_pages_progress progress,
-                        struct vxc_error *err);
-/* The first copied page of the source in [first, end), or `end`. */
-uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, uint64_t end);
-/* Converts the source's page `number` into the next page of the copy. VXC_ECORRUPT, at the latest
- * for the last page, if any page differs from what the walk has read. */
-int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *from,
-                        uint8_t *to, struct vxc_error *err);
-/* Accepts a copy that is all zeros. */
-void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 
 #endif
