@@ -274,6 +274,7 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
     log->base_pair.fd[0] = log->base_pair.fd[1] = -1;
     log->reader.fd = -1;
     log->read_only = options->read_only;
+    log->may_omit_trailing = options->may_omit_trailing || !options->read_only;
     log->segment_size_max = segment_size_of(options->segment_size, VXC_LOG_SEGMENT_SIZE);
     log->segment_size_first = vxc_min_u64(
         segment_size_of(options->first_segment_size, log->segment_size_max), log->segment_size_max);

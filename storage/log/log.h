@@ -48,6 +48,9 @@ struct vxc_log_options {
     uint64_t segment_size;       /* bytes; 0 = VXC_LOG_SEGMENT_SIZE; small in tests */
     uint64_t first_segment_size; /* bytes, from which they grow to that; 0 = they do not grow */
     bool read_only; /* offline tools: never writes, never cuts; torn tail is just not shown */
+    /* With read_only, for a stopped node: corrupt segments below the base are left out, as a
+     * writable log always does. */
+    bool may_omit_trailing;
 };
 
 /* For everything that writes the log in this data directory: segments that suit its disk. */
@@ -214,7 +217,7 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats);
 
 /* Whether open found one copy of the base record corrupt and rewrote it. */
 bool vxc_log_base_was_repaired(const struct vxc_log *log);
-/* Describes the corruption for which open dropped the segments below the base; otherwise NULL. */
+/* Describes the corruption for which open left out the segments below the base, or NULL. */
 const char *vxc_log_trailing_corruption(const struct vxc_log *log);
 
 /* About how many bytes the entries behind index take. */

@@ -137,7 +137,7 @@ struct vxc_log {
     struct vxc_log_device *device;
     struct vxc_log_keeper *keeper;
     /* settings */
-    bool read_only;
+    bool read_only, may_omit_trailing;
     uint64_t segment_size_first, segment_size_max;
     struct vxc_log_identity identity;
     /* the base; `base_mutex` guards record and pair, which the keeper updates too */
@@ -147,7 +147,7 @@ struct vxc_log {
     struct vxc_log_base base;
     uint8_t *configuration; /* owned; base and record point to it */
     struct compaction_job compaction;
-    struct vxc_error trailing_corruption; /* for which open dropped the trailing log */
+    struct vxc_error trailing_corruption; /* for which open left out the trailing log */
     /* what the log holds */
     uint64_t first_index;
     uint64_t preceding_term; /* of entry first_index - 1 when the log was opened; 0 = unknown */

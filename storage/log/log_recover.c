@@ -803,13 +803,16 @@ int log_recover(struct vxc_log *log, struct vxc_error *err)
     uint64_t needed;
     int rv = scan_log(log, !log->read_only, &needed, err);
 
-    if (rv != VXC_ECORRUPT || log->read_only || needed == log->record.first_segment ||
+    if (rv != VXC_ECORRUPT || !log->may_omit_trailing || needed == log->record.first_segment ||
         VXC_PLANTED(corrupt_trailing_log_is_fatal)) {
         return rv;
     }
     log->trailing_corruption = *err;
     log->record.first_segment = needed;
     rv = scan_log(log, false, &needed, err); /* nothing changes unless the rest is intact */
-    rv = rv != 0 ? rv : log_base_store_first(log, log->record, err);
+    if (rv != 0 || log->read_only) {
+        return rv;
+    }
+    rv = log_base_store_first(log, log->record, err);
     return rv != 0 ? rv : scan_log(log, true, &needed, err);
 }

@@ -67,6 +67,9 @@ soon 'the log is retained again' '.log.retained_bytes > 0'
 node_kill
 segments=("$work"/disk/data/log/*.log)
 dd if=/dev/zero of="${segments[0]}" bs=4096 seek=1 count=1 conv=notrunc status=none
+vxc snapshot save "$work/offline.snap" --data "$work/disk/data" >/dev/null 2>"$work/err"
+check 'an offline save warns of a corrupt retained log' grep -F "${segments[0]}: offset 4096" "$work/err"
+check 'and has the last write' grep -q last <(vxc map export m --snapshot "$work/offline.snap")
 start
 equal 'a node starts although its retained log is corrupt' last "$(vxc map get m k)"
 check 'and logs the file' grep -F "retained_log_dropped node=1 why=\"${segments[0]}: offset 4096" "$node_log"

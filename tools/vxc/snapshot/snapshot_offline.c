@@ -230,9 +230,10 @@ static bool open_in_place(struct vxc_offline_save *w, int fd)
     return w->is_in_place;
 }
 
-int vxc_offline_save_open_log(struct vxc_offline_save *w)
+int vxc_offline_save_open_log(struct vxc_offline_save *w, bool may_omit_trailing)
 {
-    const struct vxc_log_options options = {.read_only = true};
+    const struct vxc_log_options options = {.read_only = true,
+                                            .may_omit_trailing = may_omit_trailing};
     char *path = vxc_format("%s/log", w->data);
     int rv;
 
@@ -304,7 +305,11 @@ static int read_directory(struct vxc_offline_save *w)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_offline_save_open_log(w);
+    rv = vxc_offline_save_open_log(w, true);
+    if (w->log != NULL && vxc_log_trailing_corruption(w->log) != NULL) {
+        vxc_cli_say(w->cli, "ignoring the retained Raft log: %s",
+                    vxc_log_trailing_corruption(w->log));
+    }
     if (rv == VXC_ECORRUPT) {
         vxc_cli_say(w->cli,
                     "to save the state without the latest writes, use a copy of %s without log/",

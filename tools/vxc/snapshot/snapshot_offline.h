@@ -39,7 +39,7 @@ int vxc_offline_save_run(struct vxc_offline_save *save);
 
 /* For `build`. These return 0, or a code with `err`. */
 int vxc_offline_save_read_identity(struct vxc_offline_save *save);
-int vxc_offline_save_open_log(struct vxc_offline_save *save);
+int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
 /* Writes the next bytes of the state to `scratch`. `trickle` starts as zeros. */
 int vxc_offline_save_put(struct vxc_offline_save *save, struct vxc_disk_trickle *trickle,
                          uint64_t offset, struct vxc_slice bytes);

@@ -203,7 +203,7 @@ static int build(struct vxc_offline_save *s)
     rv = open_backup(s, job);
     rv = rv != 0 ? rv : vxc_offline_save_read_identity(s);
     rv = rv != 0 ? rv : describe_member(s, &replay->member);
-    rv = rv != 0 ? rv : vxc_offline_save_open_log(s);
+    rv = rv != 0 ? rv : vxc_offline_save_open_log(s, false);
     rv = rv != 0 ? rv : read_clock(s, job);
     replay->store = s->store;
     replay->log = s->log;
