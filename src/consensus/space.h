@@ -47,8 +47,8 @@ enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
 /* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
 uint64_t vxc_space_pinned(const struct vxc_space *space);
 
-/* vxc_space_judge() for session state, which may use a quarter of the preallocated reserve, and whatever
- * else the deletes of a small state cannot need. */
+/* vxc_space_judge() for session state, which may use a quarter of the preallocated reserve, and
+ * whatever else the deletes of a small state cannot need. */
 enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size);
