@@ -351,8 +351,8 @@ files_of() { # FOLDER: what is in it, to the byte
     exits 0 vxc snapshot save whole.snap --data newer
     exits 0 vxc snapshot diff young.snap whole.snap
     prints ''
-    file=$(find bad/log -type f -size +8k | sort | head -n 1)
-    flip "$file" 4200
+    file=$(find bad/log -name '*.log' | sort | tail -n 1) # earlier segments may not be needed
+    flip "$file" 100
     exits 6 vxc snapshot save s.snap --data bad
     says "$file"
     says 'use a copy of bad without log/'
