@@ -38,7 +38,12 @@ foreach(program vxcd vxc)
         LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:--build-id LINKER:-Map=${program}.map)
 endforeach()
 
-# That jar holds two architectures, and must stay small. No client request passes through this code.
-foreach(target vxcd vxc_admin vxc_page vxc_node vxc_image)
+# That jar holds two architectures, and must stay small. vxcd serves no client request with this code.
+foreach(target vxcd vxc_admin vxc_page vxc_node vxc_image vxc_client vxc_cluster vxc_tls)
     target_compile_options(${target} PRIVATE -Os)
 endforeach()
+# These files of the same layers run for every TLS record or peer message.
+set(message_path tls/stream.c cluster/cluster.c cluster/cluster_message.c cluster/compression.c cluster/link.c
+    cluster/link_traffic.c cluster/peer.c)
+list(TRANSFORM message_path PREPEND ${PROJECT_SOURCE_DIR}/src/)
+set_source_files_properties(${message_path} TARGET_DIRECTORY vxc_cluster vxc_tls PROPERTIES COMPILE_OPTIONS -O2)
