@@ -25,7 +25,7 @@ target_link_libraries(vxcd PRIVATE vxcd_request_path)
 target_link_options(vxcd PRIVATE ${request_options})
 
 # Administrative code compiles faster with -O1, at which gcc's range analysis gives false warnings.
-foreach(target vxcd vxc_admin vxc_page vxc_node vxc_tls vxc_image vxc_cli)
+foreach(target vxcd vxc_admin vxc_page vxc_inspect vxc_node vxc_tls vxc_image vxc_cli)
     target_compile_options(${target} PRIVATE -O1 -Wno-restrict)
 endforeach()
 # These files of the same layers run for every TLS record, embedded call or loop iteration.

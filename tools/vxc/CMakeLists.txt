@@ -26,14 +26,15 @@ vxc_layer(cli
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
         snapshot/snapshot_replay.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
-        status/census.c status/census_poll.c status/findings.c status/status.c
+        status/census.c status/findings.c status/status.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/flat_json.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
-    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT PkgConfig::EVENT)
+    LINK vxc_inspect vxc_client vxc_node vxc_tls
+        PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT PkgConfig::EVENT)
 if(VXC_SANITIZE)
     target_compile_options(vxc_cli PRIVATE -O0) # optimizing it takes longer than the tests spend in it
 endif()

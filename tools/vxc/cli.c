@@ -364,7 +364,7 @@ int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format)
     if (rv == 0) {
         json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
 
-        *format = vxc_census_number(status, "state_format");
+        *format = vxc_status_number(status, "state_format");
         json_decref(status);
     }
     return rv;

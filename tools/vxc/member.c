@@ -307,14 +307,14 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
     const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
                                                 "silent_ms"};
     const bool is_table = cli->out.mode == VXC_OUT_TABLE;
-    struct vxc_census census = {.count = 0};
+    struct vxc_status_poll census = {.count = 0};
     struct vxc_diagnosis diagnosis;
     struct vxc_topology topology;
     size_t count = 5;
     const int rv = is_table ? vxc_census_take(cli, members, &census) : 0;
 
     if (rv != 0) {
-        vxc_census_free(&census);
+        vxc_status_poll_free(&census);
         return rv;
     }
     vxc_census_diagnose(&census, &diagnosis);
@@ -343,7 +343,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
     }
     vxc_out_end(&cli->out);
     (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is valid all the same */
-    vxc_census_free(&census);
+    vxc_status_poll_free(&census);
     return 0;
 }
 

@@ -112,7 +112,7 @@ static struct habits habits_of(struct vxc_cli *cli)
     if (admin_name != NULL && strcmp(admin_name, vxc_config_defaults().admin_name) != 0) {
         (void)snprintf(habits.admin_name, sizeof habits.admin_name, "%s", admin_name);
     }
-    habits.held_format = vxc_census_number(status, "state_format_held");
+    habits.held_format = vxc_status_number(status, "state_format_held");
     json_decref(status);
     return habits;
 }
@@ -252,8 +252,8 @@ static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *a
 {
     json_t *status = j->bar.shown ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
     const json_t *image = json_object_get(status, "image");
-    const uint64_t done = vxc_census_number(image, "fetched_bytes");
-    const uint64_t total = vxc_census_number(image, "fetched_of_bytes");
+    const uint64_t done = vxc_status_number(image, "fetched_bytes");
+    const uint64_t total = vxc_status_number(image, "fetched_of_bytes");
     char text[64];
 
     if (total == 0) {
@@ -442,7 +442,7 @@ static int check_place(struct vxc_cli *cli, const char *address)
     if (there == NULL) {
         return rv;
     }
-    id = vxc_census_number(there, "node_id");
+    id = vxc_status_number(there, "node_id");
     ours = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     if (vxc_members_find(&members, id) != NULL &&
         json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {

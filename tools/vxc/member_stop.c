@@ -34,10 +34,10 @@ enum {
 
 /* One poll of the cluster. */
 struct survey {
-    struct vxc_census census;
-    const struct vxc_census_row *own; /* the endpoint's row */
+    struct vxc_status_poll census;
+    const struct vxc_status_poll_row *own; /* the endpoint's row */
     /* By row: the log index of the node's first announcement; 0 = none. */
-    uint64_t announced[VXC_CENSUS_MAX];
+    uint64_t announced[VXC_STATUS_POLL_MAX];
 };
 
 /* ---- announcements ---- */
@@ -101,7 +101,7 @@ static int exchange_announcements(struct vxc_cli *cli, struct survey *s)
 
 /* ---- the decision ---- */
 
-static const struct vxc_census_row *find_row(const struct survey *s, uint64_t id)
+static const struct vxc_status_poll_row *find_row(const struct survey *s, uint64_t id)
 {
     for (size_t i = 0; i < s->census.count; i++) {
         if (s->census.rows[i].id == id) {
@@ -134,7 +134,7 @@ static bool is_shutdown(const struct survey *s)
     const struct vxc_status *own = s->own->parsed;
 
     for (size_t i = 0; i < own->member_count; i++) {
-        const struct vxc_census_row *row = find_row(s, own->members[i].id);
+        const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
 
         if (is_other_voter(own, &own->members[i]) && row != NULL && row->parsed != NULL &&
             s->announced[row - s->census.rows] == 0) {
@@ -145,7 +145,7 @@ static bool is_shutdown(const struct survey *s)
 }
 
 /* Why the node must wait for this voter, or NULL. The result may point into `why`. */
-static const char *obstacle(const struct survey *s, const struct vxc_census_row *row,
+static const char *obstacle(const struct survey *s, const struct vxc_status_poll_row *row,
                             char why[CHECK_WHY_SIZE])
 {
     if (row == NULL || row->parsed == NULL) {
@@ -171,7 +171,7 @@ static bool must_wait(const struct survey *s, char reason[REASON_SIZE])
     const struct vxc_status *own = s->own->parsed;
 
     for (size_t i = 0; !is_shutdown(s) && i < own->member_count; i++) {
-        const struct vxc_census_row *row = find_row(s, own->members[i].id);
+        const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
         char why[CHECK_WHY_SIZE];
         const char *text = is_other_voter(own, &own->members[i]) ? obstacle(s, row, why) : NULL;
 
@@ -233,14 +233,14 @@ static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
         vxc_census_explore(cli, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS), &s.census, NULL, NULL);
 
     for (size_t i = 0; i < s.census.count; i++) {
-        if (vxc_census_is_endpoint(&s.census, s.census.rows[i].address)) {
+        if (vxc_status_poll_is_endpoint(&s.census, s.census.rows[i].address)) {
             s.own = &s.census.rows[i];
         }
     }
     if (rv == 0) {
         rv = s.own != NULL ? decide(cli, &s, w) : vxc_cli_fail_code(cli, VXC_EADDRESS, "");
     }
-    vxc_census_free(&s.census);
+    vxc_status_poll_free(&s.census);
     return rv;
 }
 

@@ -3,10 +3,8 @@
 #define VXC_TOOLS_MEMBERS_H
 
 #include "base/site.h"
+#include "tools/inspect/status_poll.h"
 #include "tools/vxc/cli.h"
-
-#define VXC_SHOWN_MEMBERS_MAX   64u  /* more are not shown */
-#define VXC_MEMBER_ADDRESS_SIZE 300u /* bytes with NUL: a host name, a colon, a port */
 
 struct vxc_member {
     uint64_t id;

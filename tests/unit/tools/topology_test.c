@@ -18,7 +18,7 @@
     "{'id':3,'site':'b','lag_ms':9000000,'match_index':40},{'id':4,'site':'b','lag_ms':null}]}"
 
 struct fixture {
-    struct vxc_census census;
+    struct vxc_status_poll census;
     struct vxc_diagnosis diagnosis;
     uint64_t began_ms;
     struct vxc_finding problems[VXC_FINDINGS_MAX];
@@ -39,15 +39,15 @@ static int tear_down(void **state)
 {
     struct fixture *f = *state;
 
-    vxc_census_free(&f->census);
+    vxc_status_poll_free(&f->census);
     free(f);
     return 0;
 }
 
 /* The status is JSON with single quotes. */
-static struct vxc_census_row *respond(struct fixture *f, uint64_t id, const char *status)
+static struct vxc_status_poll_row *respond(struct fixture *f, uint64_t id, const char *status)
 {
-    struct vxc_census_row *row = vxc_census_add(&f->census, id, "127.0.0.1:7400");
+    struct vxc_status_poll_row *row = vxc_status_poll_add(&f->census, id, "127.0.0.1:7400");
     char text[1024];
 
     assert_true(snprintf(text, sizeof text, "%s", status) < (int)sizeof text);
@@ -55,7 +55,7 @@ static struct vxc_census_row *respond(struct fixture *f, uint64_t id, const char
         *quote = '"';
     }
     row->requested_ms = f->began_ms;
-    assert_true(vxc_census_set_status(row, vxc_slice_of_string(text)));
+    assert_true(vxc_status_poll_set_status(row, vxc_slice_of_string(text)));
     return row;
 }
 
@@ -187,7 +187,7 @@ static void an_incomplete_failover_must_be_repeated(void **state)
 static void an_older_primary_knows_no_sites(void **state)
 {
     struct fixture *f = *state;
-    const struct vxc_census_row *old = respond(
+    const struct vxc_status_poll_row *old = respond(
         f, 1, "{'role':'primary','primary_id':1,'members':[{'id':1,'voter':true},{'id':2}]}");
 
     (void)respond(f, 2, "{'role':'standby','epoch':1,'site':'b','lag_ms':null}");
@@ -207,7 +207,7 @@ static void trouble_keeps_its_released_words(void **state)
                   "'backup':{'trouble':'full'},'state_format':4,'state_format_held':4,'members':["
                   "{'id':1},{'id':2,'silent':false,'silent_ms':40},{'id':3,'silent_ms':7000}]}");
     for (uint64_t id = 2; id <= 4; id++) {
-        (void)vxc_census_add(&f->census, id, "127.0.0.1:7400");
+        (void)vxc_status_poll_add(&f->census, id, "127.0.0.1:7400");
     }
     (void)site_b(f);
     assert_string_equal(f->diagnosis.troubles[0],
@@ -223,11 +223,11 @@ static void a_full_list_of_findings_keeps_the_critical_ones(void **state)
     struct fixture *f = *state;
     char status[256];
 
-    for (uint64_t id = 1; id <= VXC_CENSUS_MAX; id++) {
-        (void)snprintf(status, sizeof status,
-                       "{'primary_id':1,'disk_free_bytes':%d,'disk_total_bytes':9000000000%s}",
-                       (int)id << 20,
-                       id == VXC_CENSUS_MAX ? ",'certificate_until':'2001-01-01T00:00:00Z'" : "");
+    for (uint64_t id = 1; id <= VXC_STATUS_POLL_MAX; id++) {
+        (void)snprintf(
+            status, sizeof status,
+            "{'primary_id':1,'disk_free_bytes':%d,'disk_total_bytes':9000000000%s}", (int)id << 20,
+            id == VXC_STATUS_POLL_MAX ? ",'certificate_until':'2001-01-01T00:00:00Z'" : "");
         (void)respond(f, id, status);
     }
     (void)site_b(f);

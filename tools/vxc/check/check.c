@@ -268,7 +268,7 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 
 static int check_all(struct vxc_cli *cli)
 {
-    struct vxc_census census = {.count = 0};
+    struct vxc_status_poll census = {.count = 0};
     struct vxc_diagnosis d;
     struct vxc_members members;
     char text[400];
@@ -292,7 +292,7 @@ static int check_all(struct vxc_cli *cli)
                        d.topology.primary_id);
         rv = show(cli, &d, text);
     }
-    vxc_census_free(&census);
+    vxc_status_poll_free(&census);
     return rv;
 }
 

@@ -73,14 +73,14 @@ static void add_json(struct debug *g, const char *name, const char *what, json_t
 }
 
 /* All that each member says of itself. */
-static json_t *status_json(const struct vxc_census *census)
+static json_t *status_json(const struct vxc_status_poll *census)
 {
     json_t *list = json_array();
     char time_text[VXC_UTC_TEXT];
 
     vxc_utc_text((int64_t)time(NULL), time_text);
     for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_census_row *row = &census->rows[i];
+        const struct vxc_status_poll_row *row = &census->rows[i];
 
         (void)json_array_append_new(list,
                                     json_pack("{s:I, s:s, s:O?}", "id", (json_int_t)row->id,
@@ -112,7 +112,7 @@ static void add_parts(struct debug *g)
 
 static int gather(struct debug *g)
 {
-    struct vxc_census *census = &g->doctor.census;
+    struct vxc_status_poll *census = &g->doctor.census;
     int rv = vxc_doctor_examine(&g->doctor, g->cli);
     const uint64_t began_ms = vxc_clock_now_ms();
 
@@ -128,7 +128,7 @@ static int gather(struct debug *g)
         if (g->doctor.status != NULL || g->doctor.members.count > 0) {
             (void)poll(NULL, 0, took_ms < BETWEEN_MS ? (int)(BETWEEN_MS - took_ms) : 0);
         }
-        vxc_census_free(census);
+        vxc_status_poll_free(census);
         g->doctor.status = NULL; /* it was part of that */
         rv = vxc_census_take(g->cli, &g->doctor.members, census);
         add_json(g, "status-2.json", "status of all members a few seconds later",

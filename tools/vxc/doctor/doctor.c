@@ -131,7 +131,7 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
 
 void vxc_doctor_free(struct vxc_doctor *d)
 {
-    vxc_census_free(&d->census);
+    vxc_status_poll_free(&d->census);
     vxc_free(d->word);
     vxc_free(d->vxc);
     json_decref(d->findings);

@@ -34,7 +34,7 @@ struct vxc_doctor {
     bool was_asked;               /* the node was, for its status */
     char endpoints[1024];         /* found in a data directory */
     struct vxc_members members;
-    struct vxc_census census;
+    struct vxc_status_poll census;
     struct vxc_diagnosis diagnosis; /* of the census */
     unsigned patience_ms;           /* with a disk */
 };

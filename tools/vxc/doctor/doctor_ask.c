@@ -138,7 +138,7 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     rv = take_census(d);
     if (rv == 0 && anybody_answers(d) && !d->diagnosis.has_primary) {
         (void)poll(NULL, 0, ELECTION_MS);
-        vxc_census_free(&d->census);
+        vxc_status_poll_free(&d->census);
         rv = take_census(d);
     }
     if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {

@@ -83,7 +83,7 @@ static void check_clock(struct vxc_doctor *d)
     struct timex kernel = {0};
     size_t clocks = 0;
 
-    for (const struct vxc_census_row *r = d->census.rows; r < d->census.rows + d->census.count;
+    for (const struct vxc_status_poll_row *r = d->census.rows; r < d->census.rows + d->census.count;
          r++) {
         clocks += r->parsed != NULL && r->parsed->clock_ms != VXC_UNKNOWN;
     }

@@ -158,8 +158,8 @@ static void judge_by_node(struct vxc_doctor *d, int error)
                        "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
                        "ms since it started",
                        d->data, strerror(error),
-                       (double)vxc_census_number(log, "flush_us_last") / 1000,
-                       (double)vxc_census_number(log, "flush_us_max") / 1000);
+                       (double)vxc_status_number(log, "flush_us_last") / 1000,
+                       (double)vxc_status_number(log, "flush_us_max") / 1000);
 }
 
 void vxc_doctor_check_flushes(struct vxc_doctor *d)

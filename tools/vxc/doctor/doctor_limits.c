@@ -61,7 +61,7 @@ static void advise(struct vxc_doctor *d, const char *directive, const char *lett
 static void check_files(struct vxc_doctor *d)
 {
     const json_t *bound = json_object_get(json_object_get(d->status, "bounds"), "connections");
-    const uint64_t told = vxc_census_number(bound, "limit");
+    const uint64_t told = vxc_status_number(bound, "limit");
     uint64_t soft, hard;
     char value[32];
 

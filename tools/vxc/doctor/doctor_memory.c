@@ -17,7 +17,7 @@ enum {
 static void check_share(struct vxc_doctor *d)
 {
     const json_t *rows = json_object_get(json_object_get(d->status, "bounds"), "clean_rows");
-    const uint64_t takes = 2 * vxc_census_number(rows, "limit");
+    const uint64_t takes = 2 * vxc_status_number(rows, "limit");
     const uint64_t there_is = vxc_memory_limit_read("", d->pid).bytes;
 
     if (d->pid != 0 && takes > there_is / 100 * SHARE_PERCENT && takes > 2ull * VXC_MIB) {
@@ -73,7 +73,7 @@ static void check_swap(struct vxc_doctor *d)
 static void check_pages(struct vxc_doctor *d)
 {
     const json_t *bounds = json_object_get(d->status, "bounds");
-    const uint64_t used = vxc_census_number(json_object_get(bounds, "clean_rows"), "used");
+    const uint64_t used = vxc_status_number(json_object_get(bounds, "clean_rows"), "used");
     char value[64];
 
     if (used >= ROWS_BYTES &&

@@ -237,13 +237,13 @@ static int ask_capacity(const struct vxc_import_input *input, struct capacity *c
     }
     json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
     const json_t *quota = json_object_get(json_object_get(status, "bounds"), "quota");
-    const uint64_t shortfall = vxc_census_number(status, "disk_shortfall_bytes");
-    const bool has_limits = vxc_census_number(status, "state_format") >= VXC_FORMAT_ACCESS;
+    const uint64_t shortfall = vxc_status_number(status, "disk_shortfall_bytes");
+    const bool has_limits = vxc_status_number(status, "state_format") >= VXC_FORMAT_ACCESS;
 
-    c->quota = (struct bound){quota != NULL, vxc_census_number(quota, "limit"),
-                              vxc_census_number(quota, "used")};
+    c->quota = (struct bound){quota != NULL, vxc_status_number(quota, "limit"),
+                              vxc_status_number(quota, "used")};
     c->disk = (struct bound){json_object_get(status, "disk_headroom_bytes") != NULL,
-                             vxc_census_number(status, "disk_headroom_bytes"), 0};
+                             vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
     /* A full disk accepts writes again only after this much more was removed than is written. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&

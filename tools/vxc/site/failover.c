@@ -19,7 +19,7 @@ struct failover {
 /* ---- finding a node of the site ---- */
 
 /* A node cannot coordinate if it was never added to the cluster, or while it repairs its state. */
-static bool is_in_site(const struct vxc_census_row *row, const void *name)
+static bool is_in_site(const struct vxc_status_poll_row *row, const void *name)
 {
     const struct vxc_status *status = row->parsed;
 
@@ -27,13 +27,14 @@ static bool is_in_site(const struct vxc_census_row *row, const void *name)
            vxc_status_member(status, status->node_id) != NULL;
 }
 
-static int refuse(const struct failover *f, const struct vxc_census *census)
+static int refuse(const struct failover *f, const struct vxc_status_poll *census)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
     char names[VXC_SITE_LIST_SIZE];
 
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
+         r++) {
         if (r->parsed != NULL && r->parsed->predates_sites) {
             return vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
                                 "member %" PRIu64 " runs a release without sites: upgrade all "
@@ -51,7 +52,8 @@ static int refuse(const struct failover *f, const struct vxc_census *census)
     }
     (void)vxc_cli_fail(f->cli, VXC_EXIT_UNREACHED,
                        "no member of site %s is reachable; nothing was changed", f->target);
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
+         r++) {
         if (r->status == NULL && strcmp(vxc_topology_site_of(t, r), f->target) == 0) {
             vxc_site_print_error(r);
         }
@@ -64,8 +66,8 @@ static int refuse(const struct failover *f, const struct vxc_census *census)
 static int connect_to_site(struct failover *f)
 {
     struct vxc_cli *cli = f->cli;
-    struct vxc_census census;
-    struct vxc_census_row *row = census.rows;
+    struct vxc_status_poll census;
+    struct vxc_status_poll_row *row = census.rows;
     int rv = vxc_site_survey(cli, &census, is_in_site, f->target);
 
     while (row < census.rows + census.count &&
@@ -84,7 +86,7 @@ static int connect_to_site(struct failover *f)
         cli->client = row->client;
         row->client = NULL;
     }
-    vxc_census_free(&census);
+    vxc_status_poll_free(&census);
     return rv;
 }
 

@@ -17,7 +17,7 @@ int vxc_site_check_name(const struct vxc_cli *cli, const char *name)
 
 /* ---- polling the nodes ---- */
 
-void vxc_site_print_error(const struct vxc_census_row *row)
+void vxc_site_print_error(const struct vxc_status_poll_row *row)
 {
     if (row->err.code == VXC_ECLOSED) { /* the client has named the endpoint */
         (void)fprintf(stderr, "  %s\n", row->err.text);
@@ -26,9 +26,10 @@ void vxc_site_print_error(const struct vxc_census_row *row)
     }
 }
 
-static int fail_unreachable(struct vxc_cli *cli, const struct vxc_census *census)
+static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *census)
 {
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
+         r++) {
         if (r->err.code == VXC_EDENIED) {
             const int status = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", r->err.text);
             const char *advice = vxc_credentials_advice(cli, r->cause);
@@ -40,7 +41,8 @@ static int fail_unreachable(struct vxc_cli *cli, const struct vxc_census *census
         }
     }
     (void)vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "no node is reachable");
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
+         r++) {
         vxc_site_print_error(r);
     }
     (void)fputs("  if their site is down, specify a node of another site with -e HOST:PORT\n",
@@ -48,7 +50,7 @@ static int fail_unreachable(struct vxc_cli *cli, const struct vxc_census *census
     return VXC_EXIT_UNREACHED;
 }
 
-int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_done_cb is_done,
+int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census, vxc_census_done_cb is_done,
                     const void *data)
 {
     const uint64_t timeout_ms =
@@ -56,7 +58,7 @@ int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_d
     struct vxc_diagnosis diagnosis;
     int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
 
-    *census = (struct vxc_census){.count = 0};
+    *census = (struct vxc_status_poll){.count = 0};
     rv = rv != 0 ? rv : vxc_census_explore(cli, timeout_ms, census, is_done, data);
     if (rv != 0) {
         return rv;

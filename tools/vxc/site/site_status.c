@@ -98,7 +98,7 @@ static int64_t optional_ms(const json_t *object, const char *name)
 
 static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, const json_t *last)
 {
-    const struct vxc_failover_record failover = {.unix_ms = vxc_census_number(last, "unix_ms"),
+    const struct vxc_failover_record failover = {.unix_ms = vxc_status_number(last, "unix_ms"),
                                                  .lag_ms = optional_ms(last, "lag_ms"),
                                                  .silent_ms = optional_ms(last, "silent_ms")};
     char text[VXC_SITE_LOSS_SIZE], when[VXC_UTC_TEXT];
@@ -117,7 +117,7 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, cons
         vxc_utc_text((int64_t)(failover.unix_ms / 1000), when);
         (void)snprintf(text, sizeof text,
                        "last failover: to site %s at %s, continued from index %" PRIu64,
-                       t->source->failover_site, when, vxc_census_number(last, "index"));
+                       t->source->failover_site, when, vxc_status_number(last, "index"));
         show_line(cli, text);
         vxc_site_describe_loss(&failover, text);
         show_line(cli, text);
@@ -138,11 +138,11 @@ static int warn(const struct vxc_diagnosis *d)
     return vxc_findings_warn(d, "primary sites member_not_polled");
 }
 
-static int report(struct vxc_cli *cli, const struct vxc_census *census)
+static int report(struct vxc_cli *cli, const struct vxc_status_poll *census)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
-    const struct vxc_census_row *source = census->rows;
+    const struct vxc_status_poll_row *source = census->rows;
     int rv = 0;
 
     vxc_census_diagnose(census, &diagnosis);
@@ -165,12 +165,12 @@ static int report(struct vxc_cli *cli, const struct vxc_census *census)
 
 int vxc_run_site_status(struct vxc_cli *cli)
 {
-    struct vxc_census census;
+    struct vxc_status_poll census;
     int rv = vxc_site_survey(cli, &census, NULL, NULL);
 
     /* The time spent waiting for unreachable nodes would otherwise count as lag. */
     rv = rv != 0 ? rv : vxc_census_refresh(cli, &census);
     rv = rv != 0 ? rv : report(cli, &census);
-    vxc_census_free(&census);
+    vxc_status_poll_free(&census);
     return rv;
 }

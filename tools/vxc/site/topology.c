@@ -4,7 +4,7 @@
 
 uint64_t vxc_status_election_ms(const json_t *status)
 {
-    return vxc_max_u64(vxc_census_number(status, "election_timeout_ms"),
+    return vxc_max_u64(vxc_status_number(status, "election_timeout_ms"),
                        VXC_ELECTION_TIMEOUT_MS_DEFAULT);
 }
 
@@ -32,7 +32,7 @@ bool vxc_topology_has_sites(const struct vxc_topology *topology)
 }
 
 const char *vxc_topology_site_of(const struct vxc_topology *topology,
-                                 const struct vxc_census_row *row)
+                                 const struct vxc_status_poll_row *row)
 {
     const struct vxc_status_member *member = vxc_status_member(topology->source, row->id);
 

@@ -23,7 +23,7 @@ const char *vxc_site_role(const struct vxc_topology *topology, const struct vxc_
 
 /* The site of a census row, also if only other nodes report it; "" = unknown. */
 const char *vxc_topology_site_of(const struct vxc_topology *topology,
-                                 const struct vxc_census_row *row);
+                                 const struct vxc_status_poll_row *row);
 
 /* The node's election timeout, but at least the default. `status` may be NULL. */
 uint64_t vxc_status_election_ms(const json_t *status);

@@ -6,9 +6,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static_assert(VXC_CENSUS_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX, "every row is a node");
+static_assert(VXC_STATUS_POLL_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX,
+              "every row is a node");
 
-void vxc_census_diagnose(const struct vxc_census *census, struct vxc_diagnosis *d)
+void vxc_census_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *d)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     /* A continuous census is shown as of its last poll, however long ago that was. */
@@ -18,7 +19,7 @@ void vxc_census_diagnose(const struct vxc_census *census, struct vxc_diagnosis *
         now_ms = vxc_max_u64(now_ms, census->rows[i].sampled_ms);
     }
     for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_census_row *row = &census->rows[i];
+        const struct vxc_status_poll_row *row = &census->rows[i];
 
         d->nodes[i] = (struct vxc_observation){.id = row->id,
                                                .address = row->address,

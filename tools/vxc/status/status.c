@@ -60,9 +60,9 @@ static void show_group(struct vxc_cli *cli, const char *group, json_t *members)
     json_t *value;
 
     if (strcmp(group, "backup") == 0) {
-        show_age(cli, "backup.age", vxc_census_number(members, "last_unix_ms"), "none yet");
+        show_age(cli, "backup.age", vxc_status_number(members, "last_unix_ms"), "none yet");
     } else if (strcmp(group, "recovery") == 0) {
-        show_age(cli, "recovery.window", vxc_census_number(members, "since_unix_ms"),
+        show_age(cli, "recovery.window", vxc_status_number(members, "since_unix_ms"),
                  "none: the log does not reach a backup");
     }
     json_object_foreach(members, name, value)
@@ -83,8 +83,8 @@ static void show_bounds(struct vxc_cli *cli, json_t *bounds)
     vxc_out_begin(&cli->out, columns);
     json_object_foreach(bounds, name, bound)
     {
-        const uint64_t used = vxc_census_number(bound, "used"),
-                       limit = vxc_census_number(bound, "limit");
+        const uint64_t used = vxc_status_number(bound, "used"),
+                       limit = vxc_status_number(bound, "limit");
         vxc_out_text(&cli->out, name);
         vxc_out_u64(&cli->out, used);
         vxc_out_u64(&cli->out, limit);
@@ -105,7 +105,7 @@ static void put_number(struct vxc_cli *cli, const json_t *status, const char *na
     if (status == NULL) {
         vxc_out_null(&cli->out);
     } else {
-        vxc_out_u64(&cli->out, vxc_census_number(status, name));
+        vxc_out_u64(&cli->out, vxc_status_number(status, name));
     }
 }
 
@@ -121,7 +121,7 @@ static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc
     return vxc_status_member(d->topology.source, node->id)->is_voter ? "backup" : "standby";
 }
 
-static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
+static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *census,
                          const struct vxc_diagnosis *diagnosis)
 {
     const bool has_sites = vxc_topology_has_sites(&diagnosis->topology);
@@ -134,7 +134,7 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
     }
     vxc_out_begin(&cli->out, columns);
     for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_census_row *row = &census->rows[i];
+        const struct vxc_status_poll_row *row = &census->rows[i];
         if (row->id != 0) {
             vxc_out_u64(&cli->out, row->id);
         } else {
@@ -162,7 +162,8 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
 }
 
 /* The members as JSON. One that did not respond has the role "unreachable" and nulls. */
-static json_t *members_json(const struct vxc_census *census, const struct vxc_diagnosis *diagnosis)
+static json_t *members_json(const struct vxc_status_poll *census,
+                            const struct vxc_diagnosis *diagnosis)
 {
     static const char *const fields[] = {
         "term",         "commit_index",     "applied_index", "last_index",   "lmdb_applied_index",
@@ -171,7 +172,7 @@ static json_t *members_json(const struct vxc_census *census, const struct vxc_di
     json_t *list = json_array();
 
     for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_census_row *row = &census->rows[i];
+        const struct vxc_status_poll_row *row = &census->rows[i];
         const char *site = vxc_topology_site_of(&diagnosis->topology, row);
         const char *role = json_string_value(json_object_get(row->status, "role"));
         json_t *member =
@@ -190,7 +191,7 @@ static json_t *members_json(const struct vxc_census *census, const struct vxc_di
     return list;
 }
 
-static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
+static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *census,
                           const struct vxc_diagnosis *diagnosis, json_t *status)
 {
     static const char *const columns[] = {"what", "value", NULL};
@@ -233,17 +234,17 @@ struct checkpoint {
  * else at the last commit. */
 static uint64_t digest_of(const json_t *status, uint64_t at_least, const char **digest)
 {
-    const uint64_t index = vxc_census_number(status, "checkpoint_index");
+    const uint64_t index = vxc_status_number(status, "checkpoint_index");
 
     if (index >= at_least && index > 0) {
         *digest = json_string_value(json_object_get(status, "checkpoint_digest"));
         return *digest == NULL ? 0 : index;
     }
     *digest = json_string_value(json_object_get(status, "state_digest"));
-    return *digest == NULL ? 0 : vxc_census_number(status, "digest_index");
+    return *digest == NULL ? 0 : vxc_status_number(status, "digest_index");
 }
 
-static void compare_digests(const struct vxc_census *census, struct checkpoint *c)
+static void compare_digests(const struct vxc_status_poll *census, struct checkpoint *c)
 {
     const char *first = NULL, *digest;
     uint64_t first_index = 0;
@@ -279,7 +280,7 @@ static int make_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
 
 /* Until all that answer can be compared, or --timeout is over. */
 static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
-                            struct vxc_census *census, struct checkpoint *c)
+                            struct vxc_status_poll *census, struct checkpoint *c)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t give_up_ms = vxc_clock_ms(clock) + cli->timeout_ms;
@@ -294,12 +295,12 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
         if ((c->reached && c->comparable) || vxc_clock_ms(clock) >= give_up_ms) {
             return 0;
         }
-        vxc_census_free(census);
+        vxc_status_poll_free(census);
         (void)poll(NULL, 0, CHECKPOINT_POLL_MS);
     }
 }
 
-static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census,
+static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *census,
                             const struct checkpoint *c)
 {
     for (size_t i = 0; i < census->count; i++) {
@@ -369,7 +370,7 @@ static int run_status(struct vxc_cli *cli)
 {
     const bool is_json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
     const bool checkpoint = vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
-    struct vxc_census census = {.count = 0};
+    struct vxc_status_poll census = {.count = 0};
     struct vxc_members members;
     struct vxc_diagnosis diagnosis;
     struct checkpoint c = {.index = 0};
@@ -410,7 +411,7 @@ static int run_status(struct vxc_cli *cli)
         rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
                           "the cluster has no primary: reads and writes are rejected");
     }
-    vxc_census_free(&census);
+    vxc_status_poll_free(&census);
     json_decref(status);
     return rv;
 }

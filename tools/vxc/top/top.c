@@ -19,7 +19,7 @@ enum {
     EVERY_MS_MAX = 3600000,
     ONCE_MS = 500, /* between the two looks of --once, which rates need */
     DRAW_MS = 300, /* who has not answered by then is drawn as he was */
-    FDS_MAX = VXC_CENSUS_MAX + VXC_TOP_LISTS_FDS + 2, /* signals and keys */
+    FDS_MAX = VXC_STATUS_POLL_MAX + VXC_TOP_LISTS_FDS + 2, /* signals and keys */
 };
 
 struct top {
@@ -43,7 +43,7 @@ static struct vxc_top_view view_of(const struct top *t)
 
 static void ask(struct top *t)
 {
-    const struct vxc_census_row *primary = vxc_top_primary(&t->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(&t->look);
     const bool is_upgraded = primary == NULL || primary->parsed->state_format >= VXC_FORMAT_ACCESS;
 
     t->asked_ms = vxc_clock_now_ms();
@@ -69,7 +69,7 @@ static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, boo
 
     fds[0] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signals() : -1, .events = POLLIN};
     fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_keys() : -1, .events = POLLIN};
-    count += vxc_census_fds(&t->look.census, fds + count, &wait_ms);
+    count += vxc_status_poll_fds(&t->look.census, fds + count, &wait_ms);
     count += vxc_top_lists_poll(t->lists, fds + count, &wait_ms);
     const bool any = poll(fds, count, (int)wait_ms) > 0;
     *signal = any && fds[0].revents != 0;
@@ -206,7 +206,7 @@ static int read_options(struct top *t)
 }
 
 /* The remedy depends on the client that failed, so it stands in for the command's own. */
-static int fail_unreached(const struct vxc_cli *cli, const struct vxc_census_row *row)
+static int fail_unreached(const struct vxc_cli *cli, const struct vxc_status_poll_row *row)
 {
     struct vxc_cli failed = *cli;
 
@@ -274,7 +274,7 @@ static int run(struct vxc_cli *cli)
              : !json && vxc_top_screen_can()   ? live_on_screen(t)
                                                : live(t);
     }
-    vxc_census_free(&t->look.census);
+    vxc_status_poll_free(&t->look.census);
     vxc_top_lists_free(t->lists);
     vxc_buffer_free(&t->frame.text);
     return rv;

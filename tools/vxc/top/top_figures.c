@@ -15,10 +15,10 @@ size_t vxc_top_answering(const struct vxc_top_look *look)
     return count;
 }
 
-bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_census_row *member,
+bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
                     uint64_t *entries)
 {
-    const struct vxc_census_row *primary = vxc_top_primary(look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(look);
 
     *entries = 0;
     if (primary == NULL || member->status == NULL) {
@@ -53,10 +53,10 @@ static uint64_t counted(const json_t *now, const json_t *before, const char *wha
 
 static double grown(const struct vxc_top_history *h, const char *name)
 {
-    return (double)vxc_census_number(h->now, name) - (double)vxc_census_number(h->before, name);
+    return (double)vxc_status_number(h->now, name) - (double)vxc_status_number(h->before, name);
 }
 
-struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *m)
+struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
 {
     struct vxc_top_rates rates = {.known = false};
     const struct vxc_top_history *h = m->data;
@@ -78,7 +78,7 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *m)
 
 /* ---- flushes ---- */
 
-uint64_t vxc_top_flush_p99_us(const struct vxc_census_row *m)
+uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
 {
     enum { ENOUGH = 100 }; /* of fewer, the 99th of a hundred is only the longest */
     const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
@@ -98,7 +98,7 @@ uint64_t vxc_top_flush_p99_us(const struct vxc_census_row *m)
             return (uint64_t)json_integer_value(json_array_get(steps, step));
         }
     }
-    return vxc_census_number(json_object_get(m->status, "log"), "flush_us_max");
+    return vxc_status_number(json_object_get(m->status, "log"), "flush_us_max");
 }
 
 /* ---- bounds ---- */
@@ -110,7 +110,7 @@ static bool is_cache(const char *name)
            strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
 }
 
-const char *vxc_top_fullest(const struct vxc_census_row *m, unsigned *percent)
+const char *vxc_top_fullest(const struct vxc_status_poll_row *m, unsigned *percent)
 {
     const char *fullest = NULL, *name;
     double most = -1;
@@ -118,9 +118,9 @@ const char *vxc_top_fullest(const struct vxc_census_row *m, unsigned *percent)
 
     json_object_foreach(json_object_get(m->status, "bounds"), name, bound)
     {
-        const uint64_t limit = vxc_census_number(bound, "limit");
+        const uint64_t limit = vxc_status_number(bound, "limit");
         const double part =
-            limit == 0 ? 0 : (double)vxc_census_number(bound, "used") / (double)limit;
+            limit == 0 ? 0 : (double)vxc_status_number(bound, "used") / (double)limit;
         if (!is_cache(name) && part > most) {
             most = part;
             fullest = name;

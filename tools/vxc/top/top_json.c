@@ -38,7 +38,7 @@ static json_t *real(bool known, double value)
 }
 
 static void put_figures(json_t *object, const struct vxc_top_look *look,
-                        const struct vxc_census_row *m)
+                        const struct vxc_status_poll_row *m)
 {
     static const char *const copied[] = {"term",        "commit_index", "applied_index",
                                          "connections", "uptime_ms",    "version",
@@ -54,7 +54,7 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
     }
     put(object, "lag_entries",
         vxc_top_lag_of(look, m, &lag) ? json_integer((json_int_t)lag) : json_null());
-    put_number(object, "flush_recent_us", vxc_census_number(m->status, "flush_us_recent"));
+    put_number(object, "flush_recent_us", vxc_status_number(m->status, "flush_us_recent"));
     put(object, "flush_p99_us", p99_us == 0 ? json_null() : json_integer((json_int_t)p99_us));
     put(object, "writes_per_second", real(rates.known, rates.writes));
     put(object, "reads_per_second", real(rates.known, rates.reads));
@@ -63,7 +63,7 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
     put_number(object, "fullest_percent", percent);
 }
 
-static json_t *member_json(const struct vxc_top_look *look, const struct vxc_census_row *m,
+static json_t *member_json(const struct vxc_top_look *look, const struct vxc_status_poll_row *m,
                            const char *summary)
 {
     const char *role = json_string_value(json_object_get(m->status, "role"));
@@ -125,18 +125,18 @@ static json_t *sessions_json(const struct vxc_top_page *page)
 
 json_t *vxc_top_json(const struct vxc_top_view *view)
 {
-    const struct vxc_census_row *primary = vxc_top_primary(view->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(view->look);
     const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
     const json_t *status = primary == NULL ? NULL : primary->status;
     json_t *object = json_object(), *members = json_array();
 
     put(object, "primary_id",
         primary == NULL ? json_null() : json_integer((json_int_t)primary->id));
-    put_number(object, "term", vxc_census_number(status, "term"));
+    put_number(object, "term", vxc_status_number(status, "term"));
     put_number(object, "members_answering", vxc_top_answering(view->look));
-    put_number(object, "sessions_total", vxc_census_number(status, "sessions"));
-    put_number(object, "locks_held", vxc_census_number(status, "locks_held"));
-    put_number(object, "locks_waiting", vxc_census_number(status, "locks_waiting"));
+    put_number(object, "sessions_total", vxc_status_number(status, "sessions"));
+    put_number(object, "locks_held", vxc_status_number(status, "locks_held"));
+    put_number(object, "locks_waiting", vxc_status_number(status, "locks_waiting"));
     for (size_t i = 0; i < view->look->census.count; i++) {
         (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i],
                                                          view->look->diagnosis.troubles[i]));

@@ -40,7 +40,7 @@ static void move_window(struct vxc_top_history *h, uint64_t now_ms)
 }
 
 /* Returns whether the member has a new status. */
-static bool record_status(const struct vxc_top_look *look, struct vxc_census_row *m)
+static bool record_status(const struct vxc_top_look *look, struct vxc_status_poll_row *m)
 {
     if (m->data == NULL) {
         m->data = calloc(1, sizeof(struct vxc_top_history));
@@ -49,8 +49,8 @@ static bool record_status(const struct vxc_top_look *look, struct vxc_census_row
     if (h == NULL || m->status == NULL || m->status == h->now) {
         return false;
     }
-    if (vxc_census_number(m->status, "uptime_ms") < vxc_census_number(h->now, "uptime_ms") ||
-        m->parsed->node_id != vxc_census_number(h->now, "node_id")) {
+    if (vxc_status_number(m->status, "uptime_ms") < vxc_status_number(h->now, "uptime_ms") ||
+        m->parsed->node_id != vxc_status_number(h->now, "node_id")) {
         forget_statuses(h); /* it has restarted, or a load balancer now leads to another node */
     }
     json_decref(h->before);
@@ -67,24 +67,25 @@ static bool record_status(const struct vxc_top_look *look, struct vxc_census_row
 /* ---- membership ---- */
 
 /* A node that is known by two addresses is one member: the one that answers stays. */
-static void merge(struct vxc_census *census, size_t at)
+static void merge(struct vxc_status_poll *census, size_t at)
 {
-    const struct vxc_census_row *m = &census->rows[at];
+    const struct vxc_status_poll_row *m = &census->rows[at];
 
     for (size_t i = 0; m->id != 0 && i < census->count; i++) {
         if (i != at && census->rows[i].id == m->id &&
             !vxc_statuses_are_split(m->parsed, census->rows[i].parsed)) {
-            vxc_census_remove(census, m->status != NULL && census->rows[i].status == NULL ? i : at);
+            vxc_status_poll_remove(census,
+                                   m->status != NULL && census->rows[i].status == NULL ? i : at);
             return;
         }
     }
 }
 
 /* The row with the most current member list; NULL = no node answers. */
-static const struct vxc_census_row *source_row(const struct vxc_top_look *look)
+static const struct vxc_status_poll_row *source_row(const struct vxc_top_look *look)
 {
     for (size_t i = 0; i < look->census.count; i++) {
-        const struct vxc_census_row *m = &look->census.rows[i];
+        const struct vxc_status_poll_row *m = &look->census.rows[i];
         if (m->parsed != NULL && m->parsed == look->diagnosis.topology.source) {
             return m;
         }
@@ -92,24 +93,25 @@ static const struct vxc_census_row *source_row(const struct vxc_top_look *look)
     return NULL;
 }
 
-const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look)
+const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_look *look)
 {
-    const struct vxc_census_row *source = source_row(look);
+    const struct vxc_status_poll_row *source = source_row(look);
 
     return source != NULL && source->parsed->is_primary ? source : NULL;
 }
 
 /* A node of another cluster or of an old epoch stays, so that its findings are shown. */
-static bool was_removed(const struct vxc_census_row *m, const struct vxc_status *best)
+static bool was_removed(const struct vxc_status_poll_row *m, const struct vxc_status *best)
 {
     return m->id != 0 && m->parsed != best && vxc_status_member(best, m->id) == NULL &&
            !vxc_statuses_are_split(m->parsed, best) &&
            (m->parsed == NULL || m->parsed->epoch == best->epoch);
 }
 
-static struct vxc_census_row *find(struct vxc_census *census, uint64_t id, const char *address)
+static struct vxc_status_poll_row *find(struct vxc_status_poll *census, uint64_t id,
+                                        const char *address)
 {
-    for (struct vxc_census_row *m = census->rows; m < census->rows + census->count; m++) {
+    for (struct vxc_status_poll_row *m = census->rows; m < census->rows + census->count; m++) {
         if (m->id == id || (m->id == 0 && strcmp(m->address, address) == 0)) {
             return m;
         }
@@ -121,36 +123,37 @@ static struct vxc_census_row *find(struct vxc_census *census, uint64_t id, const
  * A forwarded port is kept if no advertised address is known to be reachable. */
 static void meet(struct vxc_top_look *look, uint64_t id, const char *address)
 {
-    struct vxc_census *census = &look->census;
-    struct vxc_census_row *m = find(census, id, address);
+    struct vxc_status_poll *census = &look->census;
+    struct vxc_status_poll_row *m = find(census, id, address);
 
     if (m == NULL) {
-        m = vxc_census_add(census, id, address);
+        m = vxc_status_poll_add(census, id, address);
         if (m != NULL) {
-            (void)vxc_census_request(census, m); /* the row records a failure, here and below */
+            (void)vxc_status_poll_request(census,
+                                          m); /* the row records a failure, here and below */
         }
         return;
     }
     m->id = id;
     if (m->status == NULL && address[0] != '\0' && strcmp(m->address, address) != 0 &&
         (!m->is_indirect || look->diagnosis.is_direct)) {
-        vxc_census_disconnect(m);
+        vxc_status_poll_disconnect(m);
         (void)snprintf(m->address, sizeof m->address, "%s", address);
-        (void)vxc_census_request(census, m);
+        (void)vxc_status_poll_request(census, m);
     }
 }
 
 /* After answers have come: who they are, and who else is a member now. */
 static void settle(struct vxc_top_look *look)
 {
-    struct vxc_census *census = &look->census;
+    struct vxc_status_poll *census = &look->census;
     const json_t *member;
     size_t at;
 
-    for (struct vxc_census_row *m = census->rows; m < census->rows + census->count; m++) {
+    for (struct vxc_status_poll_row *m = census->rows; m < census->rows + census->count; m++) {
         if (m->status != NULL) {
             m->id = m->parsed->node_id;
-            vxc_census_learn_cluster(census, m);
+            vxc_status_poll_learn_cluster(census, m);
         }
     }
     for (size_t i = census->count; i > 0; i--) {
@@ -159,20 +162,20 @@ static void settle(struct vxc_top_look *look)
         }
     }
     vxc_census_diagnose(census, &look->diagnosis);
-    const struct vxc_census_row *row = source_row(look);
+    const struct vxc_status_poll_row *row = source_row(look);
     const struct vxc_status *best = row == NULL ? NULL : row->parsed; /* rows move, but not this */
     const json_t *list = row == NULL ? NULL : json_object_get(row->status, "members");
     json_array_foreach(list, at, member)
     {
         const char *address = json_string_value(json_object_get(member, "address"));
-        meet(look, vxc_census_number(member, "id"), address == NULL ? "" : address);
+        meet(look, vxc_status_number(member, "id"), address == NULL ? "" : address);
     }
     for (size_t i = census->count; best != NULL && i > 0; i--) {
         if (was_removed(&census->rows[i - 1], best)) {
-            vxc_census_remove(census, i - 1);
+            vxc_status_poll_remove(census, i - 1);
         }
     }
-    vxc_census_sort(census);
+    vxc_status_poll_sort(census);
 }
 
 /* ---- polling ---- */
@@ -184,13 +187,13 @@ void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints)
                                              .timeout_ms = VXC_CENSUS_MS,
                                              .is_continuous = true,
                                              .free_data = free_history}};
-    vxc_census_add_endpoints(&look->census);
+    vxc_status_poll_add_endpoints(&look->census);
 }
 
 void vxc_top_look_ask(struct vxc_top_look *look)
 {
     for (size_t i = 0; i < look->census.count; i++) {
-        (void)vxc_census_request(&look->census, &look->census.rows[i]);
+        (void)vxc_status_poll_request(&look->census, &look->census.rows[i]);
     }
 }
 
@@ -198,7 +201,7 @@ bool vxc_top_look_turn(struct vxc_top_look *look)
 {
     bool has_news = false;
 
-    vxc_census_dispatch(&look->census);
+    vxc_status_poll_dispatch(&look->census);
     for (size_t i = 0; i < look->census.count; i++) {
         has_news = record_status(look, &look->census.rows[i]) || has_news;
     }
@@ -206,5 +209,5 @@ bool vxc_top_look_turn(struct vxc_top_look *look)
         settle(look);
     }
     vxc_census_diagnose(&look->census, &look->diagnosis);
-    return !vxc_census_is_waiting(&look->census);
+    return !vxc_status_poll_is_waiting(&look->census);
 }

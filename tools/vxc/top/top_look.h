@@ -20,7 +20,7 @@ struct vxc_top_history {
 };
 
 struct vxc_top_look {
-    struct vxc_census census;
+    struct vxc_status_poll census;
     struct vxc_diagnosis diagnosis; /* of the census, as of the last turn */
     uint64_t others;                /* answers that the primary gave to other questions of ours */
 };
@@ -39,16 +39,16 @@ void vxc_top_look_ask(struct vxc_top_look *look);
 bool vxc_top_look_turn(struct vxc_top_look *look);
 
 /* The primary, if it answers; else NULL. */
-const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look);
+const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_look *look);
 size_t vxc_top_answering(const struct vxc_top_look *look);
-struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *member);
+struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *member);
 /* How far the member's state is behind the primary's log, in entries; false = not known. */
-bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_census_row *member,
+bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
                     uint64_t *entries);
 /* What 99 of 100 flushes did not exceed, in steps of base/latency.h: within the window, or since
  * the member's start while the window has too few to say. 0 = not known. */
-uint64_t vxc_top_flush_p99_us(const struct vxc_census_row *member);
+uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *member);
 /* The name of the bound that is fullest, with its percentage; NULL = not known. */
-const char *vxc_top_fullest(const struct vxc_census_row *member, unsigned *percent);
+const char *vxc_top_fullest(const struct vxc_status_poll_row *member, unsigned *percent);
 
 #endif

@@ -65,7 +65,7 @@ static const char *age_text(uint64_t ms, char text[NUMBER_SIZE])
 
 static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    const struct vxc_census_row *primary = vxc_top_primary(view->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(view->look);
     char line[256], clock[16] = "", writes[NUMBER_SIZE];
     const time_t now = time(NULL);
     struct tm tm;
@@ -85,18 +85,18 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
     (void)snprintf(line, sizeof line,
                    "%s  primary %" PRIu64 "  term %" PRIu64 "  %s writes/s  %" PRIu64
                    " sessions  %" PRIu64 " locks held, %" PRIu64 " waiting%s",
-                   clock, primary->id, vxc_census_number(primary->status, "term"),
+                   clock, primary->id, vxc_status_number(primary->status, "term"),
                    rate_text(rates.known, rates.writes, writes),
-                   vxc_census_number(primary->status, "sessions"),
-                   vxc_census_number(primary->status, "locks_held"),
-                   vxc_census_number(primary->status, "locks_waiting"),
+                   vxc_status_number(primary->status, "sessions"),
+                   vxc_status_number(primary->status, "locks_held"),
+                   vxc_status_number(primary->status, "locks_waiting"),
                    view->paused ? "  (paused)" : "");
     vxc_top_frame_line(frame, VXC_TOP_BOLD, line);
 }
 
 /* ---- members ---- */
 
-static void put_place(struct vxc_top_table *t, const struct vxc_census_row *m)
+static void put_place(struct vxc_top_table *t, const struct vxc_status_poll_row *m)
 {
     if (m->id == 0) {
         vxc_top_table_cell(t, "–");
@@ -107,7 +107,7 @@ static void put_place(struct vxc_top_table *t, const struct vxc_census_row *m)
 }
 
 static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
-                       const struct vxc_census_row *m)
+                       const struct vxc_status_poll_row *m)
 {
     const char *role = json_string_value(json_object_get(m->status, "role"));
     const struct vxc_top_rates rates = vxc_top_rates_of(m);
@@ -116,26 +116,26 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
     uint64_t lag;
 
     vxc_top_table_cell(t, "%s", role == NULL ? "?" : role);
-    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->status, "term"));
-    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->status, "commit_index"));
-    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->status, "applied_index"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "term"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "commit_index"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "applied_index"));
     if (vxc_top_lag_of(look, m, &lag)) {
         vxc_top_table_cell(t, "%" PRIu64, lag);
     } else {
         vxc_top_table_cell(t, "–");
     }
-    vxc_top_table_cell(t, "%s", us_text(vxc_census_number(m->status, "flush_us_recent"), text));
+    vxc_top_table_cell(t, "%s", us_text(vxc_status_number(m->status, "flush_us_recent"), text));
     vxc_top_table_cell(t, "%s", us_text(vxc_top_flush_p99_us(m), text));
     vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.writes, text));
     vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.reads, text));
-    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->status, "connections"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "connections"));
     const char *fullest = vxc_top_fullest(m, &percent);
     if (fullest != NULL && percent > 0) {
         vxc_top_table_cell(t, "%u%% %s", percent, fullest);
     } else {
         vxc_top_table_cell(t, "0%%");
     }
-    vxc_top_table_cell(t, "%s", age_text(vxc_census_number(m->status, "uptime_ms"), text));
+    vxc_top_table_cell(t, "%s", age_text(vxc_status_number(m->status, "uptime_ms"), text));
 }
 
 static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *frame)
@@ -148,12 +148,12 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
         {"TERM", false, 5},  {"COMMIT", false, 6},  {"APPLIED", false, 9},  {"LAG", false, 1},
         {"FLUSH", false, 7}, {"P99", false, 3},     {"WRITES/S", false, 2}, {"READS/S", false, 2},
         {"CONNS", false, 8}, {"FULLEST", true, 10}, {"UP", false, 11},      {NULL, false, 0}};
-    const struct vxc_census_row *primary = vxc_top_primary(look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(look);
     struct vxc_top_table t;
 
     vxc_top_table_begin(&t, columns, look->census.count);
     for (size_t i = 0; i < look->census.count; i++) {
-        const struct vxc_census_row *m = &look->census.rows[i];
+        const struct vxc_status_poll_row *m = &look->census.rows[i];
         (void)vxc_top_table_row(&t, m->status == NULL ? VXC_TOP_RED
                                     : m == primary    ? VXC_TOP_BOLD
                                                       : VXC_TOP_PLAIN);
@@ -181,7 +181,7 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
                            vxc_finding_text(f).text);
     }
     for (size_t i = 0; i < view->look->census.count; i++) {
-        const struct vxc_census_row *m = &view->look->census.rows[i];
+        const struct vxc_status_poll_row *m = &view->look->census.rows[i];
         if (m->status == NULL && m->err.text[0] != '\0') {
             (void)snprintf(line, sizeof line, "%.40s: %s", m->address, m->err.text);
             vxc_top_frame_line(frame, VXC_TOP_RED,
