@@ -2,4 +2,5 @@
 vxc_layer(inspect
     SOURCES
         status_poll.c
+        value.c value_json.c value_session.c
     LINK vxc_client vxc_node PkgConfig::JANSSON)
