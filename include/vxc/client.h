@@ -120,11 +120,14 @@ enum vxc_operation {
     VXC_CALL_NAMESPACE_LIST = 113,   /* → rows of (name) */
     VXC_CALL_NAMESPACE_PRUNE = 114,  /* cursor → number: empty objects destroyed, next */
     VXC_CALL_NAMESPACE_REMOVE = 116, /* name → found: existed */
+    VXC_CALL_NAMESPACE_USAGE = 117,  /* cursor → rows of (name, usage_info), next */
     VXC_CALL_SESSION_LIST = 124,     /* cursor limit_rows → rows of (id, record) */
     VXC_CALL_SESSION_GET = 125,      /* id → found, value: vxc_session_record */
     VXC_CALL_SESSION_EXPIRE = 127,   /* id → found */
-    VXC_CALL_MAP_GET = 130,          /* name key → found value */
-    VXC_CALL_MAP_CONTAINS = 131,     /* name key → found */
+    /* what: vxc_connection_order, cursor limit_rows → rows of (id, connection_info), next */
+    VXC_CALL_CONNECTION_LIST = 128,
+    VXC_CALL_MAP_GET = 130,      /* name key → found value */
+    VXC_CALL_MAP_CONTAINS = 131, /* name key → found */
     VXC_CALL_MAP_PUT = 132, /* name key value ttl_ms, WANT_OLD → found value: previous value */
     VXC_CALL_MAP_PUT_IF_ABSENT = 133, /* name key value ttl_ms → found value: existing value */
     VXC_CALL_MAP_REMOVE = 134,        /* name key, WANT_OLD → found value: previous value */
@@ -163,16 +166,19 @@ enum vxc_operation {
     VXC_CALL_COUNTER_GET = 180,             /* name → number, found */
     VXC_CALL_COUNTER_ADD = 181,             /* name number, WANT_OLD → number: new or old value */
     VXC_CALL_COUNTER_COMPARE_AND_SET = 182, /* name expected_number number → found: applied */
-    VXC_CALL_COUNTER_LIST = 183,     /* cursor limit_rows → rows of (name, i64 little-endian) */
-    VXC_CALL_COUNTER_DESTROY = 184,  /* name → found: existed */
-    VXC_CALL_LOCK_ACQUIRE = 190,     /* name, number: wait ms (0 do not wait, -1 indefinitely)
+    VXC_CALL_COUNTER_LIST = 183,    /* cursor limit_rows → rows of (name, i64 little-endian) */
+    VXC_CALL_COUNTER_DESTROY = 184, /* name → found: existed */
+    VXC_CALL_LOCK_ACQUIRE = 190,    /* name, number: wait ms (0 do not wait, -1 indefinitely)
                                         → found: acquired, token; needs a session */
-    VXC_CALL_LOCK_CANCEL = 192,      /* name, id: sequence of the acquire → found */
-    VXC_CALL_LOCK_RELEASE = 193,     /* name, id: token (0 = this session's) → found */
-    VXC_CALL_LOCK_GET = 194,         /* name → found, value: vxc_lock_record */
-    VXC_CALL_LOCK_LIST = 195,        /* cursor limit_rows → rows of (name, record) */
-    VXC_CALL_LOCK_DESTROY = 198,     /* name → found */
-    VXC_CALL_REGISTRATION_ADD = 200, /* name: address, key: node id, id: seq, value: data */
+    VXC_CALL_LOCK_CANCEL = 192,     /* name, id: sequence of the acquire → found */
+    VXC_CALL_LOCK_RELEASE = 193,    /* name, id: token (0 = this session's) → found */
+    VXC_CALL_LOCK_GET = 194,        /* name → found, value: vxc_lock_record */
+    VXC_CALL_LOCK_LIST = 195,       /* cursor limit_rows → rows of (name, record) */
+    VXC_CALL_LOCK_DESTROY = 198,    /* name → found */
+    /* what: vxc_lock_selection, id: session of the holder or 0, cursor limit_rows
+     * → rows of (name, record) from all readable namespaces, next */
+    VXC_CALL_LOCK_SEARCH = 199,
+    VXC_CALL_REGISTRATION_ADD = 200,    /* name: address, key: node id, id: seq, value: data */
     VXC_CALL_REGISTRATION_REMOVE = 201, /* name: address, key: node id, id: seq → found */
     VXC_CALL_REGISTRATION_GET = 202,    /* name: address → rows of (node id, record) */
     VXC_CALL_REGISTRATION_LIST = 204,   /* cursor limit_rows → rows of (address, …) */
@@ -231,7 +237,23 @@ enum vxc_request_flags {
     VXC_REQUEST_BORROW = 4,
     /* For VXC_CALL_SNAPSHOT_BEGIN: the caller reads in order and does not wait for `ready`, so the
      * node needs no disk space. A read discards the bytes before its offset. */
-    VXC_REQUEST_STREAM = 8
+    VXC_REQUEST_STREAM = 8,
+    /* For scans, lists of objects or addresses, and VXC_CALL_LOCK_SEARCH: `key` is a prefix of the
+     * wanted keys or names. A page can be empty and still have a successor. Check the rows too:
+     * servers before 0.5.0 ignore the prefix, and later ones a part of a long one. */
+    VXC_REQUEST_PREFIX = 16
+};
+
+/* As ttl_ms: the entry keeps its expiry time, and a new entry has none. Below state format 7, the
+ * write fails with VXC_EINVAL. */
+#define VXC_TTL_KEEP (UINT64_C(1) << 63)
+
+enum vxc_lock_selection { VXC_LOCKS_HELD = 1, VXC_LOCKS_AWAITED = 2 };
+
+enum vxc_connection_order {
+    VXC_CONNECTIONS_BY_ID = 0,
+    VXC_CONNECTIONS_BY_REQUESTS = 1, /* one page, with the highest rates first */
+    VXC_CONNECTIONS_BY_BYTES = 2     /* the same */
 };
 
 enum vxc_failover_flags {

@@ -18,11 +18,16 @@
 #define VXC_KEY_SIZE_MAX      (64u * VXC_KIB) /* bytes; map keys, set values, multimap keys */
 #define VXC_NAME_SIZE_MAX     (64u * VXC_KIB) /* bytes; map, lock, node, namespace … names */
 /* bytes; key + name + heads fit beside */
-#define VXC_VALUE_SIZE_MAX          (VXC_FRAME_SIZE_MAX - 128u * VXC_KIB)
-#define VXC_TRANSACTION_OPS_MAX     1024u  /* operations in one atomic request: bounds one apply */
-#define VXC_SCAN_PAGE_ROWS_MAX      10000u /* rows per page: one turn stays short */
-#define VXC_SCAN_PAGE_BYTES_MAX     (1u * VXC_MIB) /* bytes per page, at least one row */
-#define VXC_SCAN_PAGE_BYTES_DEFAULT (256u * VXC_KIB)
+#define VXC_VALUE_SIZE_MAX (VXC_FRAME_SIZE_MAX - 128u * VXC_KIB)
+/* bytes kept of the name, program and host that a client reports; a DNS name has at most 253 */
+#define VXC_PROCESS_TEXT_SIZE_MAX    255u
+#define VXC_TRANSACTION_OPS_MAX      1024u  /* operations in one atomic request: bounds one apply */
+#define VXC_SCAN_PAGE_ROWS_MAX       10000u /* rows per page: one turn stays short */
+#define VXC_SCAN_PAGE_BYTES_MAX      (1u * VXC_MIB) /* bytes per page, at least one row */
+#define VXC_SCAN_PAGE_BYTES_DEFAULT  (256u * VXC_KIB)
+#define VXC_SEARCH_WAITERS_MAX       16u   /* per lock in a search; lock_get has the others */
+#define VXC_USAGE_PAGE_OBJECTS_MAX   2000u /* objects measured per page; each costs a row lookup */
+#define VXC_CONNECTION_PAGE_ROWS_MAX 1000u /* per page, each with about 1 KiB at most */
 
 /* ---- the client ---- */
 /* bytes of a lent value; a smaller one is copied, which costs less than a part of its own in a

@@ -4,5 +4,5 @@ vxc_layer(client
         core_lease.c core_lock.c core_output.c core_renewal.c core_send.c core_session.c core_time.c
         core_waiter.c core_window.c denial.c driver.c endpoint.c
         epoch.c identity.c keeper.c kept.c parking.c path_check.c redirect.c reply.c reply_copy.c
-        request.c router.c scout.c socket.c token_file.c tunnel.c
+        request.c router.c scout.c self.c socket.c token_file.c tunnel.c
     LINK vxc_wire vxc_tls vxc_base Threads::Threads)

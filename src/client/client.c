@@ -127,6 +127,7 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .ping_interval_ms = options->ping_interval_ms,
         .close_grace_ms = VXC_CLIENT_CLOSE_GRACE_MS,
         .process_id = vxc_identity_process_id(client->clock),
+        .process = vxc_self_describe(client->host),
         .data = client,
         .on_notice = on_notice,
         .at_once = on_call_reply,

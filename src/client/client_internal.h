@@ -16,6 +16,7 @@
 #include "client/core.h"
 #include "client/failure.h"
 #include "client/router.h"
+#include "client/self.h"
 #include "client/token_file.h"
 #include "tls/context.h"
 
@@ -163,6 +164,7 @@ struct vxc_client {
         size_t sent;                   /* … and how many have left */
     } tls;
 
+    char host[VXC_SELF_HOST_SIZE];
     char *token_path;           /* absolute; NULL = no token */
     bool token_is_piped;        /* the core has it, and it cannot be read a second time */
     bool is_scout;              /* the core has the token of another client */

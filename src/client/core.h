@@ -30,6 +30,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/process.h"
 #include "vxc/client.h"
 
 #include <stdbool.h>
@@ -45,9 +46,10 @@ struct vxc_core_options {
     struct vxc_slice namespace_name; /* copied */
     const char *client_name;         /* copied */
     uint64_t ping_interval_ms;
-    uint32_t close_grace_ms; /* see vxc_core_set_close_grace() */
-    uint32_t random_seed;    /* spreads the retries of many clients */
-    uint64_t process_id;     /* the same for all clients of a process; 0 = unknown */
+    uint32_t close_grace_ms;    /* see vxc_core_set_close_grace() */
+    uint32_t random_seed;       /* spreads the retries of many clients */
+    uint64_t process_id;        /* the same for all clients of a process; 0 = unknown */
+    struct vxc_process process; /* its texts must outlive the core */
     void *data;
     void (*on_notice)(void *data, const struct vxc_notice *notice);
     vxc_reply_cb at_once; /* of requests whose thread waits: never held */

@@ -39,6 +39,7 @@ void vxc_core_send_hello(struct vxc_core *core)
         hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
         hello.hello.token = vxc_buffer_slice(&core->token);
         hello.hello.process_id = core->options.process_id;
+        VXC_PROCESS_TO_FIELDS(&hello.hello, core->options.process);
         hello.hello.unreachable_term = unreachable_term(core);
     }
     core->hello_redirected = false;

@@ -34,6 +34,11 @@ static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
     return (struct vxc_opt_bytes){.present = bytes.data != NULL, .bytes = vxc_slice_of(bytes)};
 }
 
+static struct vxc_slice prefix_of(const struct vxc_request *r)
+{
+    return (r->flags & VXC_REQUEST_PREFIX) != 0 ? vxc_slice_of(r->key) : vxc_slice(NULL, 0);
+}
+
 /* Where each argument of message.def comes from in the request. A `what` that exceeds its field
  * becomes the highest value, which the server rejects. */
 #define GET_name(r)         vxc_slice_of((r)->name)
@@ -57,6 +62,8 @@ static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
 #define GET_new_number(r)   ((r)->number)
 #define GET_token(r)        ((r)->id)
 #define GET_amount(r)       ((uint64_t)(r)->number)
+#define GET_holder(r)       ((r)->id)
+#define GET_prefix(r)       prefix_of(r)
 #define GET_rows(r)         ((r)->limit_rows)
 #define GET_bytes(r)        ((r)->limit_bytes)
 

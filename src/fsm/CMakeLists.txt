@@ -8,7 +8,7 @@ vxc_layer(fsm
         objects/counter.c objects/element.c objects/ephemeral.c objects/fencing.c
         objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c
         objects/marked_names.c objects/multimap.c objects/namespace.c objects/namespace_cleanup.c
-        objects/net_growth.c objects/object.c objects/set.c objects/skip.c objects/transaction.c
+        objects/namespace_usage.c objects/net_growth.c objects/object.c objects/set.c objects/skip.c objects/transaction.c
         objects/vanished.c
         sessions/address.c sessions/event_record.c sessions/event_ring.c sessions/event_rows.c
         sessions/feed.c sessions/feed_lists.c sessions/format1_registration.c sessions/format1_resync.c

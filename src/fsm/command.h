@@ -37,6 +37,8 @@ enum {
     VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
     VXC_FORMAT_MARKS = 7,        /* large removals are marks, and expiry lags per map */
     VXC_FORMAT_TRANSIENT = 7,    /* objects can vanish with their last element */
+    VXC_FORMAT_PROCESSES = 7,    /* a session records the process that opened it */
+    VXC_FORMAT_KEEP_TTL = 7,     /* a write can keep the expiry time of an entry */
     VXC_FORMAT_LATEST = VXC_FORMAT_ORDER,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* members that support it speak this peer protocol */
 };
@@ -47,7 +49,13 @@ enum vxc_command_flags {
     VXC_COMMAND_WITHDRAW = 4, /* SESSION_EXPIRE removes only the registrations */
     VXC_COMMAND_SPARE_HOLDER = 8, /* the same, but only if the session holds a lock */
     VXC_COMMAND_TRANSIENT = 16,   /* an object that this write creates vanishes when it is empty */
+    VXC_COMMAND_ALL_NAMESPACES = 32, /* LOCK_SEARCH and NAMESPACE_USAGE ignore namespace_id */
 };
+
+/* As the TTL of a map write: the entry keeps its expiry time. */
+#define VXC_COMMAND_KEEP_TTL INT64_MIN
+
+enum vxc_search_what { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
 
 enum vxc_scan_what {
     VXC_SCAN_KEYS = 1,

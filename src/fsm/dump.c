@@ -125,8 +125,7 @@ void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
     if (cursor.data != NULL) {
         if (cursor.size < 2 || cursor.size > VXC_CURSOR_SIZE_MAX ||
             cursor.data[1] >= VXC_DB_COUNT) {
-            vxc_result_fail(result, VXC_EINVAL,
-                            "invalid cursor: it was not issued by this cluster");
+            vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
             return;
         }
         first = cursor.data[1];

@@ -306,7 +306,8 @@ static bool op_needs_size(uint16_t op)
 
 static bool op_needs_all(uint16_t op)
 {
-    return op == VXC_OP_MAP_LIST || op == VXC_OP_LIMIT_SET || op == VXC_OP_LIMIT_LIST;
+    return op == VXC_OP_MAP_LIST || op == VXC_OP_NAMESPACE_USAGE || op == VXC_OP_LIMIT_SET ||
+           op == VXC_OP_LIMIT_LIST;
 }
 
 static bool item_needs_count(struct vxc_fsm *fsm, uint64_t namespace_id,

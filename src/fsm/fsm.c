@@ -594,7 +594,8 @@ void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
 static bool may_have_many_pages(uint16_t op)
 {
     return vxc_op_is_on_data(op) || op == VXC_OP_LOCK_LIST || op == VXC_OP_REGISTRATION_LIST ||
-           op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP;
+           op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP || op == VXC_OP_LOCK_SEARCH ||
+           op == VXC_OP_NAMESPACE_USAGE;
 }
 
 void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)

@@ -249,6 +249,8 @@ struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id);
 bool vxc_sessions_use_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
 struct vxc_session_watches *vxc_session_watches(struct vxc_session *session);
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session);
+/* Encoded (base/process.h); size 0 = unknown. */
+struct vxc_slice vxc_session_process(const struct vxc_session *session);
 /* Of its node entry; size 0 = it has none. */
 struct vxc_slice vxc_session_node_id(const struct vxc_session *session);
 uint64_t vxc_session_node_namespace(const struct vxc_session *session);
@@ -521,8 +523,11 @@ void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slic
 void vxc_watch_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 
-/* When a time to live given now ends (0 = never); false when it is negative or too long. */
-bool vxc_map_due(const struct vxc_fsm *fsm, int64_t ttl_ms, uint64_t *due_ms);
+void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *query,
+                               struct vxc_result *result);
+
+/* Whether a map write may have this TTL. If not, *result is the error. */
+bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_result *result);
 
 /* Clears a map by name if it exists (used by NODE_JOIN when membership goes from none to one). */
 void vxc_map_clear_by_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
@@ -551,6 +556,8 @@ struct vxc_page {
     struct vxc_cursor last; /* of the row last added */
 };
 
+#define VXC_TEXT_CURSOR "invalid cursor: it was not issued by this cluster"
+
 /* limits = rows << 32 | bytes as clients give them; 0 = the default. */
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* False when a row of `size` bytes of items does not fit any more: end the page then. */
@@ -558,6 +565,8 @@ bool vxc_page_has_room(const struct vxc_page *page, size_t size);
 /* Passes a row that is absent. True if the page should end there, which it does not without a
  * row. */
 bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail);
+/* Passes a row that a filter excludes. True if the page should end there, even without a row. */
+bool vxc_page_exclude(struct vxc_page *page, struct vxc_slice tail);
 /* Whether it has waited so long for the disk that it takes no further row. */
 bool vxc_page_is_stalled(const struct vxc_page *page);
 /* Adds one row of one item (second == NULL) or of a pair. `tail` is what distinguishes its row key
@@ -575,12 +584,12 @@ void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 /* The row key after which a page starts; without a cursor, the prefix. False if it is invalid. */
 bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
                     struct vxc_row_key *from);
-/* Opens a scan of the rows that begin with `prefix`, after the cursor when one is given, and after
- * the rows that are known to be absent (objects/skip.h). NULL when the cursor is not one of ours;
- * *result says so. */
+/* Opens a scan of the rows that begin with `prefix` followed by `match`, the prefix that a client
+ * has requested. It starts after the cursor when one is given, and after the rows that are known to
+ * be absent (objects/skip.h). NULL when the cursor is invalid; *result is then the error. */
 struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                                     struct vxc_result *result);
+                                     const struct vxc_row_key *prefix, struct vxc_slice match,
+                                     struct vxc_slice cursor, struct vxc_result *result);
 
 /* A row as a page shows it: one item, or a pair of them. */
 struct vxc_page_row {
@@ -592,6 +601,9 @@ struct vxc_page_row {
 struct vxc_page_source {
     enum vxc_database db;
     struct vxc_row_key prefix;
+    struct vxc_slice match; /* the prefix that a client has requested */
+    /* For rows that are not ordered by their user keys, which are then filtered; otherwise NULL. */
+    bool (*matches)(struct vxc_slice body, struct vxc_slice match);
     const char *damaged; /* said of a row that cannot be read */
     /* Reads a row; false when that is impossible. The slices last until the next call. `work` is
      * empty, for what has to be built. */

@@ -327,6 +327,7 @@ static void on_beginning(struct vxc_caller *caller, const struct vxc_frame *fram
 static void free_caller(struct vxc_caller *caller)
 {
     vxc_identity_free(caller);
+    vxc_connection_stats_deinit(&caller->stats);
     vxc_free(caller->namespace_name);
     vxc_free(caller);
 }
@@ -345,6 +346,8 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->serial = g->next_serial++;
     caller->levels.may = caller->legacy.may = VXC_RIGHTS_ALL; /* until its first frame comes */
     caller->pruned_namespace_id = VXC_NAMESPACE_NONE;
+    vxc_connection_stats_init(&caller->stats,
+                              g->options.clock->monotonic_ns(g->options.clock->data) / 1000);
     LIST_INSERT_HEAD(&g->callers, caller, of_gateway);
     g->stats.active_connections++;
     g->sockets += !vxc_conn_is_local(conn);
@@ -421,6 +424,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         on_peer_frame(caller, frame);
         return;
     }
+    vxc_connection_stats_count(&caller->stats, conn, vxc_gateway_turn_us(g));
     if (!caller->greeted) {
         caller->greeted = true;
         vxc_identity_begin(caller);

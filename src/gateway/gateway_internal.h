@@ -8,6 +8,7 @@
 #include "fsm/user.h"
 #include "gateway/audit.h"
 #include "gateway/cold.h"
+#include "gateway/connection_list.h"
 #include "gateway/fairness.h"
 #include "gateway/gateway.h"
 #include "gateway/limit.h"
@@ -230,6 +231,7 @@ struct vxc_caller {
     struct vxc_write_share share;
     struct vxc_cold_share cold;
     struct vxc_slot slot;
+    struct vxc_connection_stats stats;
     struct vxc_reach_evidence reach;
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */

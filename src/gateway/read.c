@@ -156,7 +156,9 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     struct vxc_gateway *g = caller->gateway;
     const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
 
-    if (is_answered_anywhere(kind, 0)) {
+    /* The list of connections costs in proportion to their number, so it shares a turn's work. */
+    if (is_answered_anywhere(kind, 0) &&
+        (kind != VXC_KIND_CONNECTION_LIST || VXC_PLANTED(connection_list_is_free))) {
         return true;
     }
     if (vxc_gateway_has_state(g) && !vxc_fsm_can_read(g->options.fsm, is_data)) {

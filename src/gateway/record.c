@@ -2,6 +2,9 @@
  * the reads that need more than the state machine: status, who is connected. */
 #include "gateway/gateway_internal.h"
 
+#include "base/planted.h"
+#include "base/process.h"
+
 #include <stdlib.h>
 
 /* ---- sessions ---- */
@@ -33,6 +36,7 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
     info->watches = vxc_reader_u64(&r);
     info->node_id = vxc_reader_bytes(&r);
     info->name = vxc_reader_bytes(&r);
+    VXC_PROCESS_TO_FIELDS(info, vxc_process_decode(vxc_reader_bytes(&r)));
     lease = vxc_lease_find(g, info->session);
     if (lease != NULL) {
         info->connected = lease->callers != NULL;
@@ -83,6 +87,7 @@ static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_
     info->since_ms = vxc_reader_u64(&r);
     info->waiting = vxc_reader_u32(&r);
     info->owner = owner_of(&r);
+    VXC_PROCESS_TO_FIELDS(info, vxc_process_decode(vxc_reader_bytes(&r)));
     return vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
 }
 
@@ -99,6 +104,7 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
     due_ms = vxc_reader_u64(&r);
     m.lock_waiter.wait_ms = due_ms == UINT64_MAX ? -1 : (int64_t)(due_ms - m.lock_waiter.since_ms);
     m.lock_waiter.owner = owner_of(&r);
+    VXC_PROCESS_TO_FIELDS(&m.lock_waiter, vxc_process_decode(vxc_reader_bytes(&r)));
     return vxc_reader_ok(&r) ? vxc_record_put(&m, out) : VXC_ECORRUPT;
 }
 
@@ -158,6 +164,22 @@ static int lock_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     return rv != 0 ? rv : vxc_record_put(&m, out);
 }
 
+static int found_lock_row(struct vxc_caller *caller, struct vxc_slice first,
+                          struct vxc_slice second, struct vxc_buffer *spare, struct vxc_buffer *out)
+{
+    struct vxc_reader r = vxc_reader(second);
+    const struct vxc_slice namespace_name = vxc_reader_bytes(&r);
+    struct vxc_message m;
+
+    (void)caller;
+    vxc_buffer_clear(spare);
+    int rv = lock_with_queue(first, vxc_reader_raw(&r, vxc_reader_left(&r)), spare, &m);
+
+    m.lock_info.namespace_name = namespace_name;
+    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
+    return rv != 0 ? rv : vxc_record_put(&m, out);
+}
+
 static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
                             struct vxc_slice second, struct vxc_buffer *spare,
                             struct vxc_buffer *out)
@@ -202,17 +224,21 @@ static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_buffer_slice(spare));
 }
 
+/* The state machine encodes usage_info itself. */
+static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
+                     struct vxc_buffer *spare, struct vxc_buffer *out)
+{
+    const int rv = vxc_buffer_put_bytes(out, first);
+
+    (void)caller, (void)spare;
+    return rv != 0 ? rv : vxc_buffer_put_bytes(out, second);
+}
+
 static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                          struct vxc_buffer *spare, struct vxc_buffer *out)
 {
-    int rv = 0;
-
-    (void)spare;
-    if (vxc_rights_show_namespace(caller, first)) {
-        rv = vxc_buffer_put_bytes(out, first);
-        rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, second);
-    }
-    return rv;
+    return vxc_rights_show_namespace(caller, first) ? plain_row(caller, first, second, spare, out)
+                                                    : 0;
 }
 
 /* A user that was created with the flag to keep a list has no bytes for that list. */
@@ -314,6 +340,11 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
     int rv = vxc_route(m, &g->scratch, &query, &text);
 
     query.namespace_id = caller->namespace_id;
+    if ((m->kind == VXC_KIND_LOCK_SEARCH || m->kind == VXC_KIND_NAMESPACE_USAGE) &&
+        (vxc_rights_cover_all(caller, VXC_LEVEL_READ) ||
+         VXC_PLANTED(access_search_ignores_grants))) {
+        query.flags |= VXC_COMMAND_ALL_NAMESPACES;
+    }
     if (rv == 0) {
         vxc_fsm_query(g->options.fsm, &query, &result);
         rv = result.code;
@@ -521,6 +552,15 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         return true;
     case VXC_KIND_LOCK_LIST:
         answer_page(caller, request_id, m, true, lock_row);
+        return true;
+    case VXC_KIND_LOCK_SEARCH:
+        answer_page(caller, request_id, m, true, found_lock_row);
+        return true;
+    case VXC_KIND_NAMESPACE_USAGE:
+        answer_page(caller, request_id, m, true, plain_row);
+        return true;
+    case VXC_KIND_CONNECTION_LIST:
+        vxc_connection_list_answer(caller, request_id, &m->connection_list);
         return true;
     case VXC_KIND_REGISTRATION_GET:
         answer_page(caller, request_id, m, true, registration_row);

@@ -33,6 +33,8 @@ static struct vxc_slice optional(struct vxc_opt_bytes given)
 #define SET_new_number(c, v)   ((c)->b = (uint64_t)(v))
 #define SET_token(c, v)        ((c)->b = (v))
 #define SET_amount(c, v)       ((c)->b = (v))
+#define SET_holder(c, v)       ((c)->session = (v))
+#define SET_prefix(c, v)       ((c)->value = (v))
 #define SET_rows(c, v)         ((c)->b |= (uint64_t)(v) << 32)
 #define SET_bytes(c, v)        ((c)->b |= (v))
 
@@ -310,7 +312,7 @@ __attribute__((noinline)) static int complete(const struct vxc_message *m,
                                               struct vxc_buffer *scratch, struct vxc_command *c,
                                               const char **text)
 {
-    if (c->a < 0 && vxc_op_stores_entry(c->op)) {
+    if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_stores_entry(c->op)) {
         return invalid(text, "the TTL is too long; use 0 for no expiry");
     }
     switch (m->kind) {
@@ -342,6 +344,11 @@ __attribute__((noinline)) static int complete(const struct vxc_message *m,
         return c->a >= -1 ? 0
                           : invalid(text, "lock: wait_ms must be -1 (wait indefinitely), 0 (do not "
                                           "wait) or positive");
+    case VXC_KIND_LOCK_SEARCH:
+        return c->a == VXC_SEARCH_HELD || c->a == VXC_SEARCH_AWAITED
+                   ? 0
+                   : invalid(text,
+                             "lock search: the field \"what\" must be 1 (held) or 2 (awaited)");
     case VXC_KIND_WATCH_ADD:
         return c->a >= VXC_WATCH_MAP && c->a <= VXC_WATCH_REGISTRATIONS
                    ? 0

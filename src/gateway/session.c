@@ -206,6 +206,9 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
         .value = vxc_slice(secret, sizeof secret),
     };
 
+    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_PROCESSES) {
+        command.key = vxc_connection_stats_process(&r->caller->stats);
+    }
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
     r->grace = (struct vxc_grace){.expire_ms = open->close_grace_ms,
                                   .withdraw_ms = open->withdraw_ms,
@@ -521,6 +524,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         vxc_identity_hello(r->caller, m->hello.token);
         vxc_audit_hello(r->caller, m);
         vxc_reach_on_hello(r->caller, &m->hello);
+        vxc_connection_stats_on_hello(&r->caller->stats, r->caller->conn, &m->hello);
         if ((m->hello.features & VXC_FEATURE_RESUME) != 0) {
             vxc_leases_on_announcement(r->caller);
         }

@@ -338,6 +338,15 @@ static const struct vector all_vectors[] = {
     REQUEST("limit_set", LIMIT_SET, limit_set, .resource = 1, .name = S("shop"), .limit = 1048576),
     REQUEST("limit_list", LIMIT_LIST, limit_list, .limit = 100),
     RECORD("limit_info", LIMIT_INFO, limit_info, .resource = 1, .limit = 1048576, .used = 4096),
+    /* ---- inspection ---- */
+    REQUEST("hello_process", HELLO, hello, .version_min = 1, .version_max = 1, .client_name = S("vertx"), .program = S("shop.jar"), .host = S("web-1"), .pid = 4711),
+    REQUEST("map_scan_prefix", MAP_SCAN, map_scan, .map = S("m"), .what = 4, .cursor = NONE, .limit_rows = 1, .prefix = S("s:color")),
+    REQUEST("map_put_keep_ttl", MAP_PUT, map_put, .map = S("m"), .key = S("k"), .value = S("v"), .ttl_ms = UINT64_C(1) << 63),
+    REQUEST("namespace_usage", NAMESPACE_USAGE, namespace_usage, .cursor = NONE),
+    RECORD("usage_info", USAGE_INFO, usage_info, .kind = 1, .objects = 2, .entries = 30, .bytes = 4000, .largest = S("carts"), .largest_bytes = 3900),
+    REQUEST("connection_list", CONNECTION_LIST, connection_list, .order = 1, .cursor = NONE, .limit = 20),
+    RECORD("connection_info", CONNECTION_INFO, connection_info, .connection_id = 7, .address = S("10.0.0.9:51234"), .user = S("shop-app"), .namespace_name = S("shop"), .session = 16, .client_name = S("vertx"), .program = S("shop.jar"), .host = S("web-1"), .pid = 4711, .age_ms = 60000, .requests = 900, .received_bytes = 45000, .sent_bytes = 63000, .requests_per_second = 15, .bytes_per_second = 1800),
+    REQUEST("lock_search", LOCK_SEARCH, lock_search, .what = 2, .holder = 16, .cursor = NONE, .limit = 100, .prefix = S("order-")),
     /* ---- between the nodes of a cluster ---- */
     REQUEST("peer_hello", PEER_HELLO, peer_hello, .version_min = 1, .version_max = 1, .cluster_id = S(ID_16), .node_id = 1, .target_id = 2, .incarnation = 77, .life = 3, .last_index = 1000, .address = S("10.0.0.1:7400"), .nonce = S(ID_16)),
     REPLY("peer_challenge", PEER_CHALLENGE, peer_challenge, .version = 1, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),

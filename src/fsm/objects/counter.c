@@ -246,8 +246,10 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct vxc_page_source source = {
-        .db = VXC_DB_COUNTERS, .damaged = "malformed counter", .read = read_row};
+    struct vxc_page_source source = {.db = VXC_DB_COUNTERS,
+                                     .match = query->value,
+                                     .damaged = "malformed counter",
+                                     .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u64(&source.prefix, query->namespace_id);

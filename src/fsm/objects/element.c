@@ -160,7 +160,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     vxc_object_row_key(object, &prefix);
-    scan = vxc_page_scan(fsm, db, &prefix, query->key, result);
+    scan = vxc_page_scan(fsm, db, &prefix, query->value, query->key, result);
     if (scan == NULL) {
         return;
     }

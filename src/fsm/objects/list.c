@@ -1,5 +1,6 @@
 /* Lists inside results, and the pages of scans made of them. */
 #include "base/check.h"
+#include "base/order.h"
 #include "base/planted.h"
 #include "fsm/memory.h"
 #include "fsm/objects/skip.h"
@@ -96,11 +97,15 @@ void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail)
     page->last.size = 1 + tail.size;
 }
 
-bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail)
+bool vxc_page_exclude(struct vxc_page *page, struct vxc_slice tail)
 {
     vxc_page_mark(page, tail);
-    return (++page->absent_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page)) &&
-           page->row_count > 0;
+    return ++page->absent_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page);
+}
+
+bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail)
+{
+    return vxc_page_exclude(page, tail) && page->row_count > 0;
 }
 
 void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result)
@@ -138,17 +143,32 @@ bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
     return true;
 }
 
-struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                                     struct vxc_result *result)
+bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct vxc_slice cursor,
+                     struct vxc_skip_start *start)
 {
-    struct vxc_skip_start start = {.after = cursor.data != NULL};
+    start->after = cursor.data != NULL;
+    if (!vxc_page_start(prefix, cursor, &start->key)) {
+        return false;
+    }
+    vxc_row_key_user(prefix, vxc_slice(match.data, vxc_min_u64(match.size, VXC_ROW_KEY_PLAIN_MAX)));
+    if (vxc_slice_compare(vxc_row_key_slice(&start->key), vxc_row_key_slice(prefix)) < 0) {
+        *start = (struct vxc_skip_start){.key = *prefix};
+    }
+    return true;
+}
 
-    if (!vxc_page_start(prefix, cursor, &start.key)) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                     const struct vxc_row_key *prefix, struct vxc_slice match,
+                                     struct vxc_slice cursor, struct vxc_result *result)
+{
+    struct vxc_row_key narrowed = *prefix;
+    struct vxc_skip_start start;
+
+    if (!vxc_page_narrow(&narrowed, match, cursor, &start)) {
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return NULL;
     }
-    return vxc_skip_scan(fsm, db, vxc_row_key_slice(prefix), &start);
+    return vxc_skip_scan(fsm, db, vxc_row_key_slice(&narrowed), &start);
 }
 
 static bool add_row(struct vxc_page *page, struct vxc_slice tail, const struct vxc_page_row *row)
@@ -167,7 +187,10 @@ void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
                    struct vxc_result *result)
 {
     const size_t prefix_size = source->prefix.size;
-    struct vxc_table_scan *scan = vxc_page_scan(fsm, source->db, &source->prefix, cursor, result);
+    const bool filters = source->matches != NULL && source->match.size > 0;
+    struct vxc_table_scan *scan =
+        vxc_page_scan(fsm, source->db, &source->prefix,
+                      filters ? vxc_slice(NULL, 0) : source->match, cursor, result);
     struct vxc_buffer work = {0};
     struct vxc_slice key, body;
     struct vxc_page page;
@@ -184,6 +207,10 @@ void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
         const struct vxc_slice tail = vxc_slice(key.data + prefix_size, key.size - prefix_size);
         struct vxc_page_row row = {0};
 
+        if (filters && !source->matches(body, source->match)) {
+            more = vxc_page_exclude(&page, tail);
+            continue;
+        }
         if (vxc_row_is_absent(fsm, source->db, key, body)) {
             more = vxc_page_pass(&page, tail);
             continue;

@@ -12,13 +12,15 @@
  *   LOCK_INFO     name, key cursor, b limits → found, token (0 = free), number waiters,
  *                 value a list: the lock record (first page only), then the waiter records
  *                 in the order of the queue
- *   LOCK_LIST     key cursor, b limits → value pairs (name, lock record)
+ *   LOCK_LIST     key cursor, value prefix, b limits → value pairs (name, lock record)
+ *   LOCK_SEARCH   the same, a what, session of the holder (0 = any)
+ *                 → value pairs (name, namespace name | list as of LOCK_INFO)
  *   LOCK_HELD     session, name → found = this session holds it, token
  *
  *   lock record    holder session u64 (0 = free) | token u64 | ticket u64 | since ms u64 |
- *                  waiters u32 | holder's node id | holder's client name
+ *                  waiters u32 | holder's node id | client name | process
  *   waiter record  session u64 | ticket u64 | since ms u64 | due ms u64 (all ones = never) |
- *                  node id | client name                   (byte fields: u32 length + bytes)
+ *                  node id | client name | process         (byte fields: u32 length + bytes)
  *
  * Not reentrant: a session that asks twice with two tickets waits for itself, as Vert.x wants it.
  * The same ticket asked again re-attaches: to the lock if it was granted, else to its queue place.

@@ -9,6 +9,7 @@ static void add_owner(struct vxc_fsm *fsm, uint64_t id, struct vxc_buffer *out)
 
     vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_node_id(session)));
     vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_client_name(session)));
+    vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_process(session)));
 }
 
 static void lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock, struct vxc_buffer *out)
@@ -46,7 +47,7 @@ static bool queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock, struc
         return true;
     }
     if (cursor.size != 1 + 16 || cursor.data[0] != 1) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return false;
     }
     ref = (struct vxc_waiter_ref){vxc_load_be64(cursor.data + 1), vxc_load_be64(cursor.data + 9)};
@@ -114,12 +115,156 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_LOCKS, .damaged = "malformed lock", .read = read_row};
+        .db = VXC_DB_LOCKS, .match = query->value, .damaged = "malformed lock", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, 'l');
     vxc_row_key_u64(&source.prefix, query->namespace_id);
     vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+}
+
+/* ---- searches, which can span namespaces ---- */
+
+/* Appends the name of the namespace, and the list of LOCK_INFO with the first waiters. */
+static void describe_match(struct vxc_fsm *fsm, const struct vxc_lock *lock,
+                           struct vxc_slice namespace_name, struct vxc_buffer *out)
+{
+    struct vxc_waiter_ref next = lock->first;
+    struct vxc_buffer record = {0};
+    struct vxc_waiter waiter;
+    uint32_t count = 1;
+
+    vxc_must(vxc_buffer_put_bytes(out, namespace_name));
+    const size_t count_offset = out->size;
+
+    vxc_must(vxc_buffer_put_u32(out, 0));
+    lock_record(fsm, lock, &record);
+    vxc_must(vxc_buffer_put_bytes(out, vxc_buffer_slice(&record)));
+    for (; count <= VXC_SEARCH_WAITERS_MAX && next.session != 0 &&
+           vxc_waiter_load_linked(fsm, lock, next, &waiter);
+         count++) {
+        waiter_record(fsm, &waiter, &record);
+        vxc_must(vxc_buffer_put_bytes(out, vxc_buffer_slice(&record)));
+        next = waiter.behind;
+    }
+    vxc_store_u32(out->data + count_offset, count);
+    vxc_buffer_free(&record);
+}
+
+static bool is_wanted(const struct vxc_command *query, const struct vxc_lock *lock)
+{
+    return lock->holder != 0 && (query->session == 0 || lock->holder == query->session) &&
+           ((query->flags & VXC_COMMAND_ALL_NAMESPACES) != 0 ||
+            lock->namespace_id == query->namespace_id) &&
+           vxc_slice_has_prefix(lock->name, query->value);
+}
+
+/* Adds the lock of this row to the page, or passes it. True if the page is complete. */
+static bool visit(struct vxc_page *page, const struct vxc_command *query, struct vxc_slice key,
+                  struct vxc_slice body, struct vxc_slice tail)
+{
+    struct vxc_fsm *fsm = page->list.fsm;
+    struct vxc_buffer match = {0};
+    struct vxc_slice namespace_name;
+    struct vxc_lock lock;
+
+    if (key.size < 1 + 8 || vxc_lock_decode(body, &lock) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock");
+        return true;
+    }
+    lock.namespace_id = vxc_load_be64(key.data + 1);
+    vxc_lock_hide_marked(fsm, &lock);
+    if (!is_wanted(query, &lock) ||
+        !vxc_fsm_namespace_name(fsm, lock.namespace_id, &namespace_name)) {
+        return vxc_page_exclude(page, tail);
+    }
+    describe_match(fsm, &lock, namespace_name, &match);
+    const struct vxc_slice second = vxc_buffer_slice(&match);
+    const bool fits = vxc_page_has_room(page, 4 + lock.name.size + 4 + second.size);
+
+    if (fits) {
+        vxc_page_add(page, tail, lock.name, &second);
+    }
+    vxc_buffer_free(&match);
+    return !fits;
+}
+
+/* Within one namespace, a cursor holds only the names of that namespace. */
+static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
+                        struct vxc_result *result)
+{
+    struct vxc_slice match = {0}, key, body;
+    struct vxc_row_key prefix;
+    struct vxc_page page;
+    bool more = false;
+
+    vxc_row_key_begin(&prefix);
+    vxc_row_key_u8(&prefix, 'l');
+    if ((query->flags & VXC_COMMAND_ALL_NAMESPACES) == 0) {
+        vxc_row_key_u64(&prefix, query->namespace_id);
+        match = query->value;
+    }
+    struct vxc_table_scan *scan =
+        vxc_page_scan(fsm, VXC_DB_LOCKS, &prefix, match, query->key, result);
+
+    if (scan == NULL) {
+        return;
+    }
+    vxc_page_begin(fsm, &page, query->b);
+    while (!more && vxc_table_scan_next(scan, &key, &body)) {
+        more = visit(&page, query, key, body,
+                     vxc_slice(key.data + prefix.size, key.size - prefix.size));
+    }
+    vxc_table_scan_close(scan);
+    vxc_page_end(&page, more, result);
+}
+
+/* Reads any waiter of the next lock after `id` that has one. */
+static bool next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *waiter)
+{
+    struct vxc_slice key, body;
+    struct vxc_row_key from;
+
+    vxc_waiter_key(&from, id, (struct vxc_waiter_ref){UINT64_MAX, UINT64_MAX});
+    struct vxc_table_scan *scan = vxc_table_scan_open(
+        fsm->table, VXC_DB_LOCKS, vxc_slice(from.data, 1), vxc_row_key_slice(&from), true);
+    bool found = vxc_table_scan_next(scan, &key, &body);
+
+    if (found && vxc_waiter_decode(key, body, waiter) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        found = false;
+    }
+    vxc_table_scan_close(scan);
+    return found;
+}
+
+/* Visits only the locks that have a queue, in the order of their ids. A cursor holds an id. */
+static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
+                           struct vxc_result *result)
+{
+    const struct vxc_row_key none = {0};
+    struct vxc_waiter waiter = {0};
+    struct vxc_row_key cursor;
+    struct vxc_page page;
+    bool more = false;
+
+    if (!vxc_page_start(&none, query->key, &cursor) ||
+        cursor.size != (query->key.data != NULL ? sizeof waiter.lock_id : 0)) {
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
+        return;
+    }
+    waiter.lock_id = cursor.size > 0 ? vxc_load_be64(cursor.data) : 0;
+    vxc_page_begin(fsm, &page, query->b);
+    while (!more && next_queue(fsm, waiter.lock_id, &waiter)) {
+        const struct vxc_slice key = vxc_row_key_slice(&waiter.lock_key);
+        struct vxc_slice body = {0};
+        uint8_t tail[sizeof waiter.lock_id];
+
+        vxc_store_be64(tail, waiter.lock_id);
+        (void)vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body); /* a missing one is malformed */
+        more = visit(&page, query, key, body, vxc_slice(tail, sizeof tail));
+    }
+    vxc_page_end(&page, more, result);
 }
 
 void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
@@ -128,6 +273,10 @@ void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
 
     if (query->op == VXC_OP_LOCK_LIST) {
         query_list(fsm, query, result);
+        return;
+    }
+    if (query->op == VXC_OP_LOCK_SEARCH) {
+        (query->a == VXC_SEARCH_AWAITED ? search_awaited : search_held)(fsm, query, result);
         return;
     }
     (void)vxc_lock_load(fsm, query->namespace_id, query->name,

@@ -10,14 +10,15 @@
  *   MAP_CREATE, MAP_CLEAR, MAP_DESTROY   name          see object.h
  *
  * A ttl of 0 stands for ever. With WANT_OLD the value that was there before comes back wherever
- * found is true. A write without a ttl cancels the one that was set before. The time counts from
- * the stamp of the write's entry, so an entry disappears late rather than early. Puts create the
+ * found is true. A write without a ttl cancels the one that was set before, and one with
+ * VXC_COMMAND_KEEP_TTL keeps it. The time counts from the stamp of the write's entry, so an entry disappears late rather than early. Puts create the
  * map.
  */
 #include "fsm/objects/element.h"
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "fsm/format.h"
 #include "fsm/horizon.h"
 #include "fsm/objects/skip.h"
 
@@ -55,19 +56,36 @@ static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct v
     }
 }
 
-bool vxc_map_due(const struct vxc_fsm *fsm, int64_t ttl_ms, uint64_t *due_ms)
+bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_result *result)
 {
-    if (ttl_ms < 0 || (uint64_t)ttl_ms > UINT64_MAX - 1 - fsm->stamp_ms) {
-        return false;
+    if (ttl_ms == VXC_COMMAND_KEEP_TTL) {
+        if (fsm->format >= VXC_FORMAT_KEEP_TTL) {
+            return true;
+        }
+    } else if (ttl_ms >= 0 && (uint64_t)ttl_ms <= UINT64_MAX - 1 - fsm->stamp_ms) {
+        return true;
     }
-    *due_ms = ttl_ms == 0 ? 0 : fsm->stamp_ms + (uint64_t)ttl_ms;
-    return true;
+    vxc_result_fail(result, VXC_EINVAL,
+                    ttl_ms == VXC_COMMAND_KEEP_TTL
+                        ? "keeping a TTL needs state format 7" VXC_TEXT_FORMAT_REMEDY
+                        : "the TTL is negative or too long");
+    return false;
+}
+
+/* The expiry time that a write with this valid TTL gives the entry; 0 = never. */
+static uint64_t expiry_of(const struct vxc_fsm *fsm, int64_t ttl_ms, const struct vxc_place *place)
+{
+    if (ttl_ms == VXC_COMMAND_KEEP_TTL) {
+        return place->found ? place->old.expires_at_ms : 0;
+    }
+    return ttl_ms == 0 ? 0 : fsm->stamp_ms + (uint64_t)ttl_ms;
 }
 
 /* Puts the command's value at the place. Nothing was changed when the result is an error. */
 static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_place *place, uint64_t due_ms, struct vxc_result *result)
+                        struct vxc_place *place, struct vxc_result *result)
 {
+    const uint64_t due_ms = expiry_of(fsm, command->a, place);
     uint64_t size = entry_size(command->key, command->value);
     uint64_t old_size = place->found ? entry_size(command->key, place->old.value) : 0;
     uint64_t name_cost = place->object == NULL ? vxc_object_cost(command->name) : 0;
@@ -162,11 +180,9 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
     VXC_UNINITIALIZED struct vxc_place place;
-    uint64_t due_ms = 0;
     bool matches;
 
-    if (vxc_op_stores_entry(command->op) && !vxc_map_due(fsm, command->a, &due_ms)) {
-        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_TTL);
+    if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return;
     }
     if (!vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, result)) {
@@ -177,13 +193,13 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     switch (command->op) {
     case VXC_OP_MAP_PUT:
-        write_entry(fsm, command, &place, due_ms, result);
+        write_entry(fsm, command, &place, result);
         break;
     case VXC_OP_MAP_PUT_IF_ABSENT:
         if (place.found) {
             keep_old(fsm, command, &place, result);
         } else {
-            write_entry(fsm, command, &place, due_ms, result);
+            write_entry(fsm, command, &place, result);
         }
         break;
     case VXC_OP_MAP_REPLACE:
@@ -191,7 +207,7 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         matches = command->op == VXC_OP_MAP_REPLACE ||
                   (place.found && vxc_slice_equal(place.old.value, command->expect));
         if (place.found && matches) {
-            write_entry(fsm, command, &place, due_ms, result);
+            write_entry(fsm, command, &place, result);
         }
         break;
     case VXC_OP_MAP_REMOVE:

@@ -595,17 +595,28 @@ static bool read_entry(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_sli
     return true;
 }
 
+static bool entry_matches(struct vxc_slice body, struct vxc_slice match)
+{
+    struct entry entry;
+
+    /* A malformed row is reported when it is read. */
+    return entry_decode(body, &entry) != 0 || vxc_slice_has_prefix(entry.key, match);
+}
+
 /* One page of entries under `prefix`: values, or pairs of key and value. */
 static void scan_entries(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
-                         struct vxc_slice cursor, uint64_t limits, bool with_keys,
-                         struct vxc_result *result)
+                         const struct vxc_command *query, struct vxc_result *result)
 {
+    const bool is_scan = query->op == VXC_OP_MULTIMAP_SCAN;
+    const bool with_keys = is_scan && query->a == VXC_SCAN_ENTRIES;
     const struct vxc_page_source source = {.db = VXC_DB_MULTIMAPS,
                                            .prefix = *prefix,
+                                           .match = query->value,
+                                           .matches = entry_matches,
                                            .damaged = "malformed multimap entry",
                                            .read = with_keys ? read_entry : read_value};
 
-    vxc_page_rows(fsm, &source, cursor, limits, NULL, result);
+    vxc_page_rows(fsm, &source, is_scan ? query->key : query->expect, query->b, NULL, result);
 }
 
 static bool read_key(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
@@ -627,6 +638,7 @@ static void scan_keys(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
 {
     const struct vxc_page_source source = {.db = VXC_DB_MULTIMAPS,
                                            .prefix = *prefix,
+                                           .match = query->value,
                                            .damaged = "malformed multimap key",
                                            .read = read_key};
 
@@ -656,7 +668,7 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
     } else if (query->a == VXC_SCAN_KEYS) {
         scan_keys(fsm, &prefix, query, result);
     } else {
-        scan_entries(fsm, &prefix, query->key, query->b, query->a == VXC_SCAN_ENTRIES, result);
+        scan_entries(fsm, &prefix, query, result);
     }
 }
 
@@ -674,7 +686,7 @@ static void query_key(struct vxc_fsm *fsm, const struct vxc_command *query,
     if (query->op == VXC_OP_MULTIMAP_GET) {
         if (place.found) {
             entry_prefix(&place.row, &row);
-            scan_entries(fsm, &row, query->expect, query->b, false, result);
+            scan_entries(fsm, &row, query, result);
         } else {
             give_empty_page(fsm, result);
         }

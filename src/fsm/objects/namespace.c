@@ -247,6 +247,8 @@ void vxc_namespace_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 
     if (query->op == VXC_OP_NAMESPACE_LIST) {
         query_list(fsm, query, result);
+    } else if (query->op == VXC_OP_NAMESPACE_USAGE) {
+        vxc_namespace_usage_query(fsm, query, result);
     } else if (query->name.size == 0) {
         result->found = true;
     } else {

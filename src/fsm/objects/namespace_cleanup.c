@@ -110,7 +110,7 @@ static void apply_prune(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!vxc_page_start(&start, command->key, &from) ||
         (has_cursor && (from.size < NAME_OFFSET || from.data[start.size] < VXC_WATCH_MAP ||
                         from.data[start.size] > VXC_WATCH_MULTIMAP))) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
     from.data[0] = has_cursor ? from.data[start.size] : VXC_WATCH_MAP;

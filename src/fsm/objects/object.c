@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "fsm/expired.h"
+#include "fsm/memory.h"
 #include "fsm/objects/marked_names.h"
 #include "fsm/objects/skip.h"
 #include "fsm/objects/vanished.h"
@@ -614,50 +615,36 @@ int64_t vxc_object_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct 
     return vxc_usage_cost(header.name.size) + vxc_object_elements_cost(current(fsm, &header));
 }
 
-static void current_sizes(struct vxc_fsm *fsm, uint64_t id, const struct vxc_object_header *header,
-                          uint8_t sizes[16])
+bool vxc_object_read_listed(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                            struct vxc_object_header *header)
 {
-    const struct vxc_object_header visible = vxc_object_visible(fsm, id, current(fsm, header));
+    if (body.size != 8 || !read_header(fsm, key.data[0], vxc_load_u64(body.data), header)) {
+        return false;
+    }
+    *header = vxc_object_visible(fsm, vxc_load_u64(body.data), current(fsm, header));
+    return true;
+}
 
-    vxc_store_u64(sizes, visible.count);
-    vxc_store_u64(sizes + 8, visible.bytes);
+static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                     struct vxc_buffer *work, struct vxc_page_row *row)
+{
+    struct vxc_object_header header;
+
+    if (!vxc_object_read_listed(fsm, key, body, &header)) {
+        return false;
+    }
+    vxc_must(vxc_buffer_put_u64(work, header.count));
+    vxc_must(vxc_buffer_put_u64(work, header.bytes));
+    *row = (struct vxc_page_row){header.name, vxc_buffer_slice(work), true};
+    return true;
 }
 
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result)
 {
-    struct vxc_table_scan *scan;
-    struct vxc_page page;
-    struct vxc_row_key prefix;
-    struct vxc_slice key, body;
-    bool more = false;
+    struct vxc_page_source source = {
+        .db = VXC_DB_NAMES, .match = query->value, .damaged = "malformed name", .read = read_row};
 
-    names_row_key(kind, query->namespace_id, vxc_slice(NULL, 0), &prefix);
-    scan = vxc_page_scan(fsm, VXC_DB_NAMES, &prefix, query->key, result);
-    if (scan == NULL) {
-        return;
-    }
-    vxc_page_begin(fsm, &page, query->b);
-    while (!more && vxc_table_scan_next(scan, &key, &body)) {
-        struct vxc_object_header header;
-        struct vxc_slice sizes_item;
-        uint8_t sizes[16];
-
-        if (vxc_row_is_absent(fsm, VXC_DB_NAMES, key, body)) {
-            more = vxc_page_pass(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
-            continue;
-        }
-        if (body.size != 8 || !read_header(fsm, kind, vxc_load_u64(body.data), &header)) {
-            break;
-        }
-        more = !vxc_page_has_room(&page, header.name.size + sizeof sizes);
-        if (!more) {
-            current_sizes(fsm, vxc_load_u64(body.data), &header, sizes);
-            sizes_item = vxc_slice(sizes, sizeof sizes);
-            vxc_page_add(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size),
-                         header.name, &sizes_item);
-        }
-    }
-    vxc_table_scan_close(scan);
-    vxc_page_end(&page, more, result);
+    names_row_key(kind, query->namespace_id, vxc_slice(NULL, 0), &source.prefix);
+    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
 }

@@ -21,7 +21,6 @@
 #define VXC_OBJECTS_RESIDENT_MAX 65536u
 
 /* What refusals say. */
-#define VXC_TEXT_TTL   "the TTL is negative or too long"
 #define VXC_TEXT_QUOTA "the state quota is exhausted: delete data first"
 #define VXC_TEXT_NAME_COLLISION                                                                    \
     "hash collision with another name that has the same first 440 bytes; use a different name"
@@ -167,6 +166,10 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                               const struct vxc_command *command, struct vxc_result *result);
 void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);
+/* The header of the object in a row of `names`, with the sizes that clients see. False if the row
+ * is malformed. */
+bool vxc_object_read_listed(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                            struct vxc_object_header *header);
 /* Pairs (name, count u64 | bytes u64), in the order of names. */
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);

@@ -184,10 +184,12 @@ static bool find_range(struct vxc_fsm *fsm, const struct vxc_command *query, str
     }
     if (query->op == VXC_OP_REGISTRATION_LIST) {
         range->start.after = false;
-        return vxc_registration_list_start(query, &range->start.key);
+        return vxc_registration_list_start(query, &range->prefix, &range->start.key);
     }
-    range->start.after = cursor.data != NULL;
-    return vxc_page_start(&range->prefix, cursor, &range->start.key);
+    const bool is_filtered = query->op == VXC_OP_MULTIMAP_SCAN && query->a != VXC_SCAN_KEYS;
+
+    return vxc_page_narrow(&range->prefix, is_filtered ? vxc_slice(NULL, 0) : query->value, cursor,
+                           &range->start);
 }
 
 /* Reads up to `rows` rows. True if all that it read are absent; *last is the last absent one. */

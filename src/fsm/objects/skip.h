@@ -42,8 +42,13 @@ bool vxc_multimap_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
                                 struct vxc_slice body);
 bool vxc_lock_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice body);
 bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
-/* Where a page of REGISTRATION_LIST starts. False if the cursor is invalid. */
-bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *from);
+/* Appends the prefix that a client has requested to that of the rows, and sets where their page
+ * starts. False if the cursor is invalid. */
+bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct vxc_slice cursor,
+                     struct vxc_skip_start *start);
+/* The same for REGISTRATION_LIST; it sets the whole prefix. */
+bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *prefix,
+                                 struct vxc_row_key *from);
 
 /* A scan from `start`, or from the end of its skip. */
 struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,

@@ -341,7 +341,6 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
                              struct survey *survey, struct vxc_result *result)
 {
     struct vxc_result before = {0};
-    uint64_t due_ms;
     bool gives_value =
         command->op == VXC_OP_MAP_GET ||
         (!vxc_op_is_query(command->op) && (command->flags & VXC_COMMAND_WANT_OLD) != 0);
@@ -351,8 +350,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
         *result = before; /* a collision of long keys or names */
         return false;
     }
-    if (vxc_op_stores_entry(command->op) && !vxc_map_due(fsm, command->a, &due_ms)) {
-        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_TTL);
+    if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return false;
     }
     survey->growth += growth_of(fsm, command, &before);

@@ -40,7 +40,7 @@ static void key_append_hash(struct vxc_row_key *key, struct vxc_slice bytes)
     key_append(key, hash, HASH_SIZE);
 }
 
-void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name)
+void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name)
 {
     size_t plain = 0;
 
@@ -51,6 +51,13 @@ void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_
     vxc_row_key_u8(key, VXC_ADDRESS_TAG);
     vxc_row_key_u64(key, namespace_id);
     key_append(key, name.data, plain);
+}
+
+void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name)
+{
+    vxc_address_key_prefix(key, namespace_id, name);
+    const size_t plain = key->size - (size_t)VXC_ADDRESS_PREFIX_SIZE;
+
     vxc_row_key_u8(key, 0);
     vxc_row_key_u8(key, plain < name.size);
     if (plain < name.size) {

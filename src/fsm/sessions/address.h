@@ -45,6 +45,8 @@ static inline size_t vxc_address_item_size(struct vxc_slice node_id, struct vxc_
 /* ---- keys ---- */
 
 void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
+/* What the keys of all addresses that begin with `name` begin with. */
+void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
 /* The header key that a row key starts with; size 0 when it is malformed. */
 struct vxc_slice vxc_address_key_of(struct vxc_slice row_key);
 /* The first key after all rows of the address whose header key is in *key. */

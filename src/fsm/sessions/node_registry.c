@@ -638,7 +638,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     if (!list_position(space, query->key, &position)) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
     vxc_page_begin(fsm, &page, query->b);

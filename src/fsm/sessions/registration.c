@@ -207,14 +207,14 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
 
 /* The cursor of a page is the address part of a header key. A client may also continue with one
  * from before the migration, which is the address as format 1 has it in keys. */
-bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *from)
+bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *prefix,
+                                 struct vxc_row_key *from)
 {
     const struct vxc_slice cursor = query->key;
     struct vxc_slice tail;
 
-    vxc_row_key_begin(from);
-    vxc_row_key_u8(from, VXC_ADDRESS_TAG);
-    vxc_row_key_u64(from, query->namespace_id);
+    vxc_address_key_prefix(prefix, query->namespace_id, query->value);
+    *from = *prefix;
     if (cursor.data == NULL) {
         return true;
     }
@@ -223,8 +223,8 @@ bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row
         return false;
     }
     tail = vxc_slice(cursor.data + 1, cursor.size - 1);
-    memcpy(from->data + from->size, tail.data, tail.size);
-    from->size = (uint16_t)(from->size + tail.size);
+    memcpy(from->data + VXC_ADDRESS_PREFIX_SIZE, tail.data, tail.size);
+    from->size = (uint16_t)(VXC_ADDRESS_PREFIX_SIZE + tail.size);
     if (vxc_address_key_of(vxc_row_key_slice(from)).size != from->size) {
         vxc_address_key(from, query->namespace_id, tail);
     }
@@ -238,18 +238,18 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     struct vxc_address address = {0};
     struct vxc_buffer list = {0};
     struct vxc_skip_start start = {0};
+    struct vxc_row_key prefix;
     struct vxc_table_scan *scan;
     struct vxc_page page;
     bool more = false;
 
-    if (!vxc_registration_list_start(query, &start.key)) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+    if (!vxc_registration_list_start(query, &prefix, &start.key)) {
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
     const struct vxc_skip *skip = vxc_skips_find(fsm->skips, &start);
 
-    scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS,
-                               vxc_slice(start.key.data, VXC_ADDRESS_PREFIX_SIZE),
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&prefix),
                                skip != NULL ? vxc_address_key_of(vxc_row_key_slice(&skip->end))
                                             : vxc_row_key_slice(&start.key),
                                false);

@@ -3,7 +3,8 @@
  * All leases are resident, found by id and, for legacy clients, by (namespace, node id).
  *
  *   SESSION_OPEN    value secret (16 bytes), a timeout ms, name client name, expect its user
- *                   (ignored before format 3); with the flag LEGACY also key node id
+ *                   (ignored before format 3); key its process (ignored before format 7), or
+ *                   with the flag LEGACY its node id
  *                   → token session id, number timeout ms,
  *                   found = it was open already
  *   SESSION_CLOSE   session → found
@@ -16,7 +17,7 @@
  *
  *   session record  id u64 | namespace u64 | opened index u64 | timeout ms u32 |
  *                   flags u8 (1 legacy) | locks held u64 | locks waiting u64 |
- *                   registrations u64 | watches u64 | node id | client name
+ *                   registrations u64 | watches u64 | node id | client name | process
  *                   (u32 length + bytes each); the secret is never shown
  *
  * The end of a session is one command: it takes away, in this order, registrations (with their
@@ -85,6 +86,11 @@ struct vxc_slice vxc_session_client_name(const struct vxc_session *session)
     return session->name;
 }
 
+struct vxc_slice vxc_session_process(const struct vxc_session *session)
+{
+    return session->process;
+}
+
 struct vxc_slice vxc_session_node_id(const struct vxc_session *session)
 {
     return session->node_id;
@@ -131,7 +137,8 @@ uint64_t vxc_fsm_legacy_session(struct vxc_fsm *fsm, uint64_t namespace_id,
 
 static uint64_t resident_name_bytes(const struct vxc_session *session)
 {
-    return session->name.size + session->node_id.size + session->legacy_key.size;
+    return session->name.size + session->node_id.size + session->legacy_key.size +
+           session->process.size;
 }
 
 void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session)
@@ -155,6 +162,7 @@ static void session_free(struct vxc_session *session)
     vxc_slice_free(&session->node_id);
     vxc_slice_free(&session->name);
     vxc_slice_free(&session->user);
+    vxc_slice_free(&session->process);
     vxc_slice_free(&session->legacy_key);
     vxc_free(session);
 }
@@ -380,6 +388,8 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
         if (legacy) {
             session->legacy_key = vxc_session_legacy_key(command->namespace_id, command->key);
+        } else if (fsm->format >= VXC_FORMAT_PROCESSES) {
+            session->process = vxc_must_copy(command->key);
         }
         vxc_session_attach(fsm, session);
         vxc_session_lease_dirty(fsm, session);

@@ -34,6 +34,7 @@ struct vxc_session {
     struct vxc_slice node_id;    /* owned; size 0 = no node entry */
     struct vxc_slice name;       /* owned */
     struct vxc_slice user;       /* owned; who opened it; size 0 before state format 3 */
+    struct vxc_slice process;    /* owned; encoded (base/process.h); size 0 before state format 7 */
     struct vxc_slice legacy_key; /* owned: namespace (8), node id; size 0 when not legacy */
     struct vxc_reply_window replies;
     struct vxc_session_watches watches;

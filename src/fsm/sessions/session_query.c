@@ -97,6 +97,7 @@ static void record_encode(struct vxc_fsm *fsm, const struct vxc_session *session
     vxc_must(vxc_buffer_put_u64(out, session->owned[VXC_OWNED_WATCH]));
     vxc_must(vxc_buffer_put_bytes(out, node_id_of(fsm, session)));
     vxc_must(vxc_buffer_put_bytes(out, session->name));
+    vxc_must(vxc_buffer_put_bytes(out, session->process));
 }
 
 static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -139,7 +140,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     if (!cursor_id(query->key, &after)) {
-        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
     vxc_page_begin(fsm, &page, query->b);

@@ -1,11 +1,11 @@
 /* Rows of the sessions.
  *
  *   's' session(8)   lease: opened index u64 | namespace u64 | timeout ms u32 |
- *                    flags u8 (1 legacy, 2 user, 4 withdrawn) | secret (16) | owned counts, 5 × u64
- *                    (enum vxc_owned_kind) | registrations u64 | notified index u64 |
- *                    node namespace u64 | node id of its entry | client name |
+ *                    flags u8 (1 legacy, 2 user, 4 withdrawn, 8 process) | secret (16) |
+ *                    owned counts, 5 × u64 (enum vxc_owned_kind) | registrations u64 |
+ *                    notified index u64 | node namespace u64 | node id of its entry | client name |
  *                    node id of a legacy client | user, if flagged (u32 length + bytes each) |
- *                    withdrawn index u64, if flagged
+ *                    withdrawn index u64, if flagged | process, if flagged (u32 length + bytes)
  *   'r' session(8)   reply window (session_reply.h)
  *   'o' session(8) kind(1) key
  *                    empty: it owns the row of that key
@@ -15,10 +15,11 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "base/planted.h"
+#include "base/process.h"
 
 #include "fsm/describe.h"
 
-enum { LEASE_LEGACY = 1, LEASE_USER = 2, LEASE_WITHDRAWN = 4 };
+enum { LEASE_LEGACY = 1, LEASE_USER = 2, LEASE_WITHDRAWN = 4, LEASE_PROCESS = 8 };
 
 /* ---- keys and marks ---- */
 
@@ -65,7 +66,8 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     vxc_must(vxc_buffer_put_u32(out, session->timeout_ms));
     vxc_must(vxc_buffer_put_u8(out, (session->legacy ? LEASE_LEGACY : 0) |
                                         (session->user.size != 0 ? LEASE_USER : 0) |
-                                        (session->withdrawn_index != 0 ? LEASE_WITHDRAWN : 0)));
+                                        (session->withdrawn_index != 0 ? LEASE_WITHDRAWN : 0) |
+                                        (session->process.size != 0 ? LEASE_PROCESS : 0)));
     vxc_must(vxc_buffer_append(out, session->secret, VXC_SECRET_SIZE));
     for (int kind = 1; kind <= VXC_OWNED_KINDS; kind++) {
         vxc_must(vxc_buffer_put_u64(out, session->owned[kind]));
@@ -81,6 +83,9 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     }
     if (session->withdrawn_index != 0) {
         vxc_must(vxc_buffer_put_u64(out, session->withdrawn_index));
+    }
+    if (session->process.size != 0) {
+        vxc_must(vxc_buffer_put_bytes(out, session->process));
     }
 }
 
@@ -112,7 +117,10 @@ static int lease_decode(struct vxc_slice body, struct vxc_session *session,
     if ((flags & LEASE_WITHDRAWN) != 0) {
         session->withdrawn_index = vxc_reader_u64(&reader);
     }
-    if (!vxc_reader_at_end(&reader) || flags > (LEASE_LEGACY | LEASE_USER | LEASE_WITHDRAWN)) {
+    if ((flags & LEASE_PROCESS) != 0) {
+        session->process = vxc_reader_bytes(&reader);
+    }
+    if (!vxc_reader_at_end(&reader) || flags >= 2 * LEASE_PROCESS) {
         return VXC_ECORRUPT;
     }
     session->legacy = (flags & LEASE_LEGACY) != 0;
@@ -174,6 +182,7 @@ static int load_lease(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice body)
     session->node_id = vxc_must_copy(read.node_id);
     session->name = vxc_must_copy(read.name);
     session->user = vxc_must_copy(read.user);
+    session->process = vxc_must_copy(read.process);
     if (session->legacy) {
         session->legacy_key = vxc_session_legacy_key(session->namespace_id, legacy_id);
     }
@@ -245,6 +254,13 @@ static int describe_lease(struct vxc_slice body, struct vxc_json *json)
     }
     if (session.withdrawn_index != 0) {
         vxc_json_u64(json, "withdrawn_index", session.withdrawn_index);
+    }
+    if (session.process.size != 0) {
+        const struct vxc_process process = vxc_process_decode(session.process);
+
+        vxc_json_bytes(json, "program", process.program);
+        vxc_json_bytes(json, "host", process.host);
+        vxc_json_u64(json, "pid", process.pid);
     }
     return json->code;
 }

@@ -140,6 +140,23 @@ static void check_session_info(const struct delivery *d, struct vxc_slice record
                                                                            : TARGET_WHOLE));
 }
 
+/* For the rows of a request that spans namespaces. */
+static void check_namespace_of(const struct delivery *d, uint16_t request, struct vxc_slice record)
+{
+    const bool is_lock = request == VXC_KIND_LOCK_SEARCH;
+    struct vxc_message m;
+
+    if (vxc_message_decode(is_lock ? VXC_KIND_LOCK_INFO : VXC_KIND_CONNECTION_INFO, record, &m) !=
+        0) {
+        sim_violation(d->world, "access: the reply to %s has a malformed row", d->name);
+    }
+    require(
+        d, is_lock ? "lock shown" : "connection shown",
+        needs_of(LEVEL_READ,
+                 space_of(is_lock ? m.lock_info.namespace_name : m.connection_info.namespace_name),
+                 TARGET_WHOLE));
+}
+
 static void check_limit_info(const struct delivery *d, struct vxc_slice name,
                              struct vxc_slice record)
 {
@@ -216,6 +233,17 @@ static void check_contents(const struct delivery *d, const struct request *r,
     case VXC_KIND_LIMIT_LIST:
         while (vxc_list_next_pair(&rows, &name, &record)) {
             check_limit_info(d, name, record);
+        }
+        break;
+    case VXC_KIND_NAMESPACE_USAGE:
+        while (vxc_list_next_pair(&rows, &name, &record)) {
+            require(d, "usage shown", needs_of(LEVEL_READ, space_of(name), TARGET_WHOLE));
+        }
+        break;
+    case VXC_KIND_LOCK_SEARCH:
+    case VXC_KIND_CONNECTION_LIST:
+        while (vxc_list_next_pair(&rows, &name, &record)) {
+            check_namespace_of(d, r->kind->number, record);
         }
         break;
     case VXC_KIND_SESSION_LIST:

@@ -24,6 +24,19 @@ static void open_gives_an_id_and_remembers_name_and_secret(void **state)
     assert_int_equal(vxc_fsm_session(h->f.fsm, id + 1, &view), VXC_ESESSION);
 }
 
+static void the_process_of_a_session_survives_a_restart(void **state)
+{
+    struct harness *h = *state;
+    const struct vxc_command open = {.op = VXC_OP_SESSION_OPEN,
+                                     .key = text("process"),
+                                     .value = text("0123456789abcdef"),
+                                     .a = 20000};
+    const uint64_t id = harness_run(h, open)->token;
+
+    harness_restart(h);
+    assert_slice_is(vxc_session_process(vxc_session_find(h->f.fsm, id)), "process");
+}
+
 static void open_refuses_bad_secrets_and_timeouts(void **state)
 {
     struct harness *h = *state;
@@ -618,6 +631,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(open_gives_an_id_and_remembers_name_and_secret),
+        test(the_process_of_a_session_survives_a_restart),
         test(open_refuses_bad_secrets_and_timeouts),
         test(a_legacy_node_has_one_session_per_namespace),
         test(a_retried_command_takes_effect_once),

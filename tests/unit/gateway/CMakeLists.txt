@@ -14,7 +14,7 @@ vxc_test(gateway delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOU
 vxc_test(gateway renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room -Wl,--wrap=vxc_conn_acknowledged_bytes)
-foreach(name namespace right revocation)
+foreach(name inspection namespace right revocation)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()

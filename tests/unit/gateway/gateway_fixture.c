@@ -412,7 +412,7 @@ int world_setup(void **state)
 {
     struct world *w = calloc(1, sizeof *w);
     struct vxc_gateway_options options = {0};
-    struct vxc_listener_options listening = {.connections_max = 16};
+    struct vxc_listener_options listening = {.connections_max = 1024};
 
     assert_non_null(w);
     *state = w;

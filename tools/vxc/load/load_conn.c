@@ -1,6 +1,7 @@
 #include "tools/vxc/load/load_internal.h"
 
 #include "base/crc.h"
+#include "client/self.h"
 #include "wire/frame.h"
 #include "wire/message.h"
 
@@ -328,6 +329,7 @@ static int read_conn(struct load *l, struct load_conn *c)
 static int send_hello(struct load *l, struct load_conn *c)
 {
     struct vxc_message m = {.kind = VXC_KIND_HELLO};
+    char host[VXC_SELF_HOST_SIZE];
 
     if (l->token.size > 0 && c->tls == NULL && !vxc_socket_is_loopback(c->fd)) {
         return vxc_error_set(l->err, VXC_EDENIED,
@@ -336,6 +338,7 @@ static int send_hello(struct load *l, struct load_conn *c)
     m.hello.token = vxc_slice((const uint8_t *)l->token.text, l->token.size);
     m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
     m.hello.client_name = vxc_slice_of_string("vxc bench");
+    VXC_PROCESS_TO_FIELDS(&m.hello, vxc_self_describe(host));
     if (l->options->namespace_name != NULL) {
         m.hello.namespace_name = vxc_slice_of_string(l->options->namespace_name);
     }

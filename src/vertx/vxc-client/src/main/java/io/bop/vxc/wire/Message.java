@@ -16,12 +16,17 @@ public final class Message {
     final Object[] values;
 
     /**
-     * Creates a message from the values of all its fields, in order.
+     * Creates a message from the values of its fields, in order. As on the wire, an extensible kind may omit trailing
+     * fields other than the first, which are then zero, empty or absent.
      *
-     * @throws IllegalArgumentException if the number of values differs from the kind's number of fields
+     * @throws IllegalArgumentException if there are too many or too few values
      */
     public Message(Kind kind, Object... values) {
-        if (values.length != kind.fields.length) {
+        if (values.length > 0 && values.length < kind.fields.length && kind.isExtension()) {
+            Object[] padded = new Reader(new byte[0], 0, 0).fields(kind.fields, true);
+            System.arraycopy(values, 0, padded, 0, values.length);
+            values = padded;
+        } else if (values.length != kind.fields.length) {
             throw new IllegalArgumentException(kind + " has " + kind.fields.length + " fields, not " + values.length);
         }
         this.kind = kind;

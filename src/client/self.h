@@ -1,0 +1,13 @@
+/* How a client describes its own process to the server. */
+#ifndef VXC_CLIENT_SELF_H
+#define VXC_CLIENT_SELF_H
+
+#include "base/limits.h"
+#include "base/process.h"
+
+enum { VXC_SELF_HOST_SIZE = VXC_PROCESS_TEXT_SIZE_MAX + 1 };
+
+/* The result borrows `host`. It has no arguments of the program, which can contain secrets. */
+struct vxc_process vxc_self_describe(char host[VXC_SELF_HOST_SIZE]);
+
+#endif
