@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -348,6 +349,79 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
     return 0;
 }
 
+static bool is_data_directory(const char *directory)
+{
+    char path[PATH_MAX + 8];
+    char head[sizeof magic];
+
+    (void)snprintf(path, sizeof path, "%s/node", directory);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const bool is_node_file = fd >= 0 && read(fd, head, sizeof head) == (ssize_t)sizeof head &&
+                              memcmp(head, magic, sizeof head) == 0;
+
+    if (fd >= 0) {
+        (void)close(fd); /* read-only */
+    }
+    return is_node_file;
+}
+
+/* Whether a node writes to the subdirectory of this name. "state.*" are replaced states. */
+static bool is_own_subdirectory(const char *name)
+{
+    static const char *const names[] = {"log",      "vote",     "state",      "snapshots",
+                                        "incoming", "outgoing", "lost-writes"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return strncmp(name, "state.", 6) == 0;
+}
+
+/* Whether `path`, which need not exist, is or lies in such a subdirectory; if so, of `owner`. */
+static bool find_owner(const char *path, char owner[PATH_MAX])
+{
+    if (realpath(path, owner) == NULL) {
+        (void)snprintf(owner, PATH_MAX, "%s", path);
+    }
+    for (char *slash; (slash = strrchr(owner, '/')) != NULL;) {
+        *slash = '\0';
+        if (is_own_subdirectory(slash + 1) && is_data_directory(owner)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Refuses to create an empty node where the user expects data, before anything is written. A node
+ * that an earlier release has created in such a place still opens. */
+static int check_location(const struct vxc_identity *identity, struct vxc_error *err)
+{
+    char owner[PATH_MAX];
+    char path[1200];
+
+    vxc_identity_path(identity, "node", path);
+    if (access(path, F_OK) == 0) {
+        return 0;
+    }
+    if (find_owner(identity->path, owner)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%.200s is part of another data directory: set --data to %.200s",
+                             identity->path, owner);
+    }
+    vxc_identity_path(identity, "data.mdb", path);
+    if (access(path, F_OK) == 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%.200s is an LMDB database, not a data directory. If it is an "
+                             "extracted snapshot, run: vxc snapshot restore FILE --data "
+                             "NEW_DIRECTORY. Without the snapshot file, see "
+                             "docs/operators/inspection.md, LMDB tools",
+                             identity->path);
+    }
+    return 0;
+}
+
 int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err)
 {
     int rv;
@@ -355,6 +429,10 @@ int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vx
     memset(identity, 0, sizeof *identity);
     identity->lock_descriptor = -1;
     (void)snprintf(identity->path, sizeof identity->path, "%s", path);
+    rv = check_location(identity, err);
+    if (rv != 0) {
+        return rv;
+    }
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
         return failed(err, "cannot create the data directory", path);
     }

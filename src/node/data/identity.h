@@ -38,7 +38,7 @@ struct vxc_identity {
 
 /* Creates the directory when absent (mode 0700), locks it, checks or writes whose it is,
  * begins a life of it. VXC_ELOCKED (names the holder's pid), VXC_EREADONLY, VXC_ENOSPC,
- * VXC_EFOREIGN, VXC_ECORRUPT. */
+ * VXC_EFOREIGN, VXC_ECORRUPT; VXC_EINVAL for an LMDB directory or a part of a data directory. */
 int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
                       struct vxc_error *err);
 /* The two halves of that. After the first, node_id and incarnation are those of the directory, or 0
