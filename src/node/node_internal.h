@@ -138,6 +138,7 @@ struct vxc_node {
     uint64_t recovered_index;
     uint64_t verified_rows;
     unsigned logged_format;   /* state_format.c */
+    bool awaits_first_format; /* likewise: the next change of the format is not a migration */
     uint64_t compact_told_ms; /* when the log last said how far the copying of the state is */
     uint64_t silent_told;     /* of those cleaned away, how many were told */
     struct {

@@ -15,6 +15,7 @@
 #include "base/say.h"
 #include "node/config/config.h"
 #include "node/data/identity.h"
+#include "node/diagnosis/status.h"
 #include "vxc/node.h"
 
 #include <errno.h>
@@ -140,8 +141,13 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_say_rest(STDERR_FILENO, ORDER_MS);
     say(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(), stats.node_id,
         config->data, beginnings[stats.beginning]);
-    say(STDOUT_FILENO, "state: %" PRIu64 " entries recovered%s, role %s", stats.recovered_index,
-        stats.verified_rows > 0 ? ", every row verified" : "", stats.role);
+    const char *role = vxc_role_for_display(stats.role, isatty(STDOUT_FILENO) == 1);
+    if (stats.beginning == VXC_NODE_NEW) {
+        say(STDOUT_FILENO, "state: empty, role %s", role);
+    } else {
+        say(STDOUT_FILENO, "state: %" PRIu64 " entries recovered%s, role %s", stats.recovered_index,
+            stats.verified_rows > 0 ? ", every row verified" : "", role);
+    }
     if (stats.members != 1) {
         say(STDOUT_FILENO, "cluster: %s%" PRIu64 " members", stats.members == 0 ? "joining, " : "",
             stats.members);
@@ -156,8 +162,8 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
             config->host);
     }
     if (config->admin[0] != '\0') {
-        say(STDOUT_FILENO, "admin: http%s://%s/readyz?verbose",
-            listen_is_local(config->admin) ? "" : "s", config->admin);
+        say(STDOUT_FILENO, "web UI: http%s://%s/", listen_is_local(config->admin) ? "" : "s",
+            config->admin);
     }
     say(STDOUT_FILENO, "listening on %s, ready in %" PRIu64 " ms", vxc_node_address(node),
         stats.ready_ms);

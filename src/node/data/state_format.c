@@ -8,11 +8,35 @@ unsigned vxc_node_held_format(const struct vxc_node *n)
     return n->options.state_format < VXC_FORMAT_LATEST ? (unsigned)n->options.state_format : 0;
 }
 
+/* Every state begins in format 1. A new node that was killed may still have that state on disk. */
+static bool has_initial_state(const struct vxc_node *n)
+{
+    return n->fsm == NULL || (vxc_fsm_format(n->fsm) == VXC_FORMAT_LISTS && !n->identity.clean &&
+                              vxc_fsm_quota_used(n->fsm) == 0);
+}
+
+/* Whether a member is known to support no later format, so that the cluster really uses it. */
+static bool is_held_at_format_1(const struct vxc_node *n)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = n->cluster != NULL ? vxc_replica_members(n->replica, members) : 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t version = vxc_cluster_version_of(n->cluster, members[i].id);
+
+        if (version != 0 && version <= vxc_format_peer_version(VXC_FORMAT_LISTS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
 {
     const unsigned held = vxc_node_held_format(n);
 
     n->logged_format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : VXC_FORMAT_LISTS;
+    n->awaits_first_format = has_initial_state(n);
     if (held == 0) {
         return 0;
     }
@@ -34,11 +58,15 @@ void vxc_node_log_format(struct vxc_node *n)
     const unsigned held = vxc_node_held_format(n);
 
     if (format <= n->logged_format) {
+        n->awaits_first_format = n->awaits_first_format && !is_held_at_format_1(n);
         return;
     }
-    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_MIGRATED,
-                     "from=%u to=%u oldest_release=%s", n->logged_format, format,
-                     vxc_format_oldest_release(format));
+    if (!n->awaits_first_format) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_MIGRATED,
+                         "from=%u to=%u oldest_release=%s", n->logged_format, format,
+                         vxc_format_oldest_release(format));
+    }
+    n->awaits_first_format = false;
     /* The node keeps running: the quorum may already depend on it. */
     if (held != 0 && format > held) {
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_NOT_HELD,

@@ -19,7 +19,8 @@ unsigned vxc_node_held_format(const struct vxc_node *node);
  * if the data is already newer than the held format. */
 int vxc_node_check_format(struct vxc_node *node, struct vxc_error *err);
 
-/* Part of each turn: logs a migration once it is applied or has arrived in a snapshot. */
+/* Part of each turn: logs a migration once it is applied or has arrived in a snapshot. The first
+ * format that a new state reaches is not logged. */
 void vxc_node_log_format(struct vxc_node *node);
 
 #endif

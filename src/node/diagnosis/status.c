@@ -242,3 +242,8 @@ int64_t vxc_status_behind(const struct vxc_status *status, uint64_t id)
                ? status->last_index - m->match_index
                : 0;
 }
+
+const char *vxc_role_for_display(const char *role, bool is_terminal)
+{
+    return is_terminal && strcmp(role, "backup") == 0 ? "follower" : role;
+}

@@ -104,6 +104,9 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *status);
 /* The field lag_ms of a JSON object. */
 uint64_t vxc_status_lag_ms(struct vxc_slice object);
 
+/* A role of the status. A terminal shows "follower" for "backup", which scripts depend on. */
+const char *vxc_role_for_display(const char *role, bool is_terminal);
+
 /* NULL if `status` is NULL or does not list the member. */
 const struct vxc_status_member *vxc_status_member(const struct vxc_status *status, uint64_t id);
 

@@ -124,7 +124,7 @@ void vxc_node_gather(struct vxc_node *n, struct vxc_node_stats *s)
         .beginning = n->identity.fresh   ? VXC_NODE_NEW
                      : n->identity.clean ? VXC_NODE_CLEAN
                                          : VXC_NODE_RECOVERED,
-        .recovered_index = n->recovered_index,
+        .recovered_index = n->identity.fresh ? 0 : n->recovered_index,
         .verified_rows = n->verified_rows,
         .ready_ms = n->ready_ms,
         .uptime_ms = (n->clock->monotonic_ns(n->clock->data) - n->started_ns) / 1000000,

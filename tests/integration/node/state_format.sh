@@ -28,7 +28,21 @@ format_after_write() {
     vxc -q counter add writes 1 >/dev/null && members_elect && member_value "$primary" state_format
 }
 
+logs_no_migration() { # LOG…
+    ! grep state_format_migrated "$@"
+}
+
 # ---- a single node ----
+
+node_start "$work/new"
+vxc -q map put m k v
+check 'a new node logs no migration' logs_no_migration "$node_log"
+node_kill
+rm -r "$work/new/state" # as if it was killed before the first commit
+node_start "$work/new"
+equal 'it replays its log' v "$(vxc map get m k)"
+check 'which is no migration either' logs_no_migration "$node_log"
+node_stop
 
 node_try "$work/single" --state-format 99
 equal 'an unknown format is a configuration error' 2 "$node_status"
@@ -68,10 +82,22 @@ equal 'a standby that is down holds the format' 4 "$(format_after_write)"
 member_kill 1
 rm -r "${work:?}"/{1,2}
 
+# ---- new members beside one that holds the first format ----
+
+members_begin 1 --state-format 1
+member_start 2 --join "$VERTX_CLUSTER_ENDPOINTS"
+vxc -q member add "127.0.0.1:${member_ports[2]}" --id 2 --standby --wait 60s >/dev/null || give_up 'a standby joins'
+member_stop 1
+member_start 1
+check 'a new member logs a real migration from format 1' eventually member_said 'state_format_migrated .*from=1 to=7' 2
+for id in 1 2; do member_kill "$id"; done
+rm -r "${work:?}"/{1,2}
+
 # ---- one member holds a cluster ----
 
 VERTX_CLUSTER_STATE_FORMAT=4 members_begin 3
 check 'a new cluster migrates to the held format' eventually has_format 4 1 2 3
+check 'and logs no migration' logs_no_migration "$work"/[123].log
 for id in 1 2; do
     member_stop "$id"
     member_start "$id"

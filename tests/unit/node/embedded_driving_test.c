@@ -78,6 +78,7 @@ static void a_clean_stop_is_told_at_the_next_start(void **state)
     make_place(&p);
     spawn(&p);
     assert_int_equal(stats_of(p.node).beginning, VXC_NODE_NEW);
+    assert_int_equal(stats_of(p.node).recovered_index, 0);
     vxc_node_free(p.node);
     spawn(&p);
     stats = stats_of(p.node);

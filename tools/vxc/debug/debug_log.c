@@ -150,6 +150,7 @@ static bool is_ours(const char *line)
 {
     return strncmp(line, "vxcd: ", 6) == 0 || strncmp(line, "listening on ", 13) == 0 ||
            (strncmp(line, "vxcd ", 5) == 0 && isdigit((unsigned char)line[5])) ||
+           strncmp(line, "state: empty, ", 14) == 0 ||
            (strncmp(line, "state: ", 7) == 0 && isdigit((unsigned char)line[7]));
 }
 
