@@ -214,6 +214,23 @@ bool vxc_fsm_has_users(const struct vxc_fsm *fsm)
     return fsm->users->count > 0;
 }
 
+int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_error *err)
+{
+    static const uint8_t tag = USER_TAG;
+    const struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_store_cursor *cursor;
+    struct vxc_slice key, body;
+    int rv = vxc_store_cursor_open(store, VXC_DB_CLUSTER, prefix, prefix, &cursor, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_store_cursor_next(cursor, &key, &body, err);
+    vxc_store_cursor_close(cursor);
+    *has_users = rv == 0;
+    return rv == VXC_ENOTFOUND ? 0 : rv;
+}
+
 uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm)
 {
     return fsm->users->changes;

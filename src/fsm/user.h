@@ -82,6 +82,9 @@ struct vxc_name_owner {
 /* The user to whom a certificate name was assigned. */
 struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate);
 bool vxc_fsm_has_users(const struct vxc_fsm *fsm);
+struct vxc_store;
+/* The same for a stored state, even of a format that is newer than this release. */
+int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_error *err);
 /* Rises with every change of any user, in this process. */
 uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm);
 

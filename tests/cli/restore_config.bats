@@ -90,10 +90,20 @@ configure() { # LINE…
 }
 
 @test "a restore and its dry run warn of revoked credentials, also when quiet" {
+    vxc user add ann --grant read:shop
+    vxc snapshot save users.snap
+    vxc user remove ann --yes
     for run in --dry-run --yes; do
-        exits 0 vxc -q -o json snapshot restore "$SNAPSHOT" --data d "$run"
+        exits 0 vxc -q -o json snapshot restore users.snap --data d "$run"
         holds '.data == "d"'
         says 'warning: a restore brings back the users, grants and tokens of the snapshot'
         says 'vxc user set NAME --revoke, vxc user remove NAME, vxc cert refuse FILE'
+    done
+}
+
+@test "a snapshot without users gets no such warning" {
+    for run in --dry-run --yes; do
+        exits 0 vxc -q snapshot restore "$SNAPSHOT" --data d "$run"
+        says_nothing
     done
 }

@@ -3,6 +3,7 @@
 #include "cluster/cluster.h"
 #include "consensus/configuration.h"
 #include "fsm/format.h"
+#include "fsm/user.h"
 #include "node/data/restore_preview.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/image_read.h"
@@ -72,7 +73,7 @@ static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_
     }
 }
 
-/* Not subject to --quiet. A snapshot without users also undoes every later restriction. */
+/* For a snapshot with users. Not subject to --quiet. */
 static void warn_of_credentials(void)
 {
     vxc_cli_warn(
@@ -181,7 +182,7 @@ static void show(struct vxc_cli *cli, const struct vxc_restore_target *t,
 }
 
 static void show_plan(const struct restore *r, const struct vxc_image_info *info,
-                      const uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE])
+                      const uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE], bool has_users)
 {
     static const char *const columns[] = {"data",       "node",     "cluster_id", "from_cluster_id",
                                           "from_index", "saved_at", "members",    "owner",
@@ -216,7 +217,9 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
     if (has_known_id) {
         say_pin(r, cluster_id);
     }
-    warn_of_credentials();
+    if (has_users) {
+        warn_of_credentials();
+    }
     vxc_cli_say(cli, "dry run: nothing was changed");
 }
 
@@ -294,10 +297,14 @@ static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 static int dry_run(struct restore *r)
 {
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
-    struct vxc_image_info info;
-    int rv = vxc_image_verify(r->input.path, NULL, &r->bar.hooks, &info, &r->err);
+    struct vxc_image_view view;
+    bool has_users = false;
+    int rv = vxc_image_view_open(r->input.path, NULL, &r->bar.hooks, &view, &r->err);
+    const struct vxc_image_info info = view.info;
 
     vxc_progress_end(&r->bar);
+    rv = rv != 0 ? rv : vxc_store_has_users(view.store, &has_users, &r->err);
+    vxc_image_view_close(&view);
     rv = rv != 0 ? rv : vxc_restore_preview(&r->options, &info, cluster_id, &r->err);
     if (rv != 0) {
         return fail(r, rv);
@@ -306,7 +313,7 @@ static int dry_run(struct restore *r)
     if (rv != 0) {
         return rv;
     }
-    show_plan(r, &info, cluster_id);
+    show_plan(r, &info, cluster_id, has_users);
     rv = vxc_image_check_target(r->target.data, &r->err);
     rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
     return rv != 0 ? fail(r, rv) : 0;
@@ -323,7 +330,9 @@ static int restore_from(struct restore *r, struct vxc_image_reader *reader)
     if (rv != VXC_OK) {
         return fail(r, rv);
     }
-    warn_of_credentials();
+    if (state.has_users) {
+        warn_of_credentials();
+    }
     if (t->owner_source != NULL && vxc_owner_set(t->data, t->user, t->group, &r->err) != 0) {
         return vxc_cli_fail(r->cli, VXC_EXIT_REFUSED,
                             "%s; the restore is otherwise complete: run chown -R %s %s",
