@@ -163,3 +163,20 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
     shown=$errors
     shows_only_text
 }
+
+@test "snapshots show the names of namespaces on a terminal, and their ids in a pipe" {
+    vxc snapshot save before.snap
+    random_bytes 3000000 | vxc -n "shop$bad" map put carts k -
+    random_bytes 2000000 | vxc map put plain k -
+    vxc snapshot save after.snap
+    for command in 'inspect after.snap' 'diff before.snap after.snap'; do
+        read -ra words <<<"$command"
+        on_terminal 200 vxc -q snapshot "${words[@]}"
+        grep -E '^maps +carts +shop' <<<"$shown"
+        grep -E '^maps +plain +\(default\) ' <<<"$shown"
+        shows_only_text
+        vxc snapshot "${words[@]}" -o table | grep -E '^maps +plain +0 '
+    done
+    exits 0 vxc snapshot inspect after.snap -o json
+    holds '.largest | (.[0].namespace_name | startswith("shop")) and .[1].namespace_name == "" and .[1].namespace == 0'
+}

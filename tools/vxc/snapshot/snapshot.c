@@ -66,6 +66,19 @@ static int run_verify(struct vxc_cli *cli)
                         : vxc_snapshot_show(cli, vxc_snapshot_describe(&info, input.name));
 }
 
+static int name_namespaces(const struct vxc_cli *cli, struct vxc_store *store, const json_t *items,
+                           struct vxc_error *err)
+{
+    json_t *names = json_object();
+    const int rv = vxc_snapshot_read_namespaces(store, names, err);
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        vxc_snapshot_name_namespace(cli, names, json_array_get(items, i));
+    }
+    json_decref(names);
+    return rv;
+}
+
 static int run_inspect(struct vxc_cli *cli)
 {
     struct vxc_progress_bar bar;
@@ -87,6 +100,8 @@ static int run_inspect(struct vxc_cli *cli)
     all = vxc_snapshot_describe(&view.info, input.name);
     rv = vxc_snapshot_add_format(view.store, all, &err);
     rv = rv != VXC_OK ? rv : vxc_snapshot_find_largest(view.store, all, &err);
+    rv =
+        rv != VXC_OK ? rv : name_namespaces(cli, view.store, json_object_get(all, "largest"), &err);
     vxc_image_view_close(&view);
     if (rv != VXC_OK) {
         json_decref(all);
@@ -123,9 +138,27 @@ static int run_extract(struct vxc_cli *cli)
 
 /* ---- diff ---- */
 
+struct diff {
+    struct vxc_cli *cli;
+    json_t *namespaces[2]; /* of each snapshot: two clusters may use one id for different names */
+};
+
+static void show_namespace(struct vxc_cli *cli, const json_t *names, json_t *header)
+{
+    vxc_snapshot_name_namespace(cli, names, header);
+    const json_t *value = json_object_get(header, "namespace");
+
+    if (json_is_string(value)) {
+        vxc_out_bytes(&cli->out, vxc_slice(json_string_value(value), json_string_length(value)));
+    } else {
+        vxc_out_u64(&cli->out, (uint64_t)json_integer_value(value));
+    }
+}
+
 static void show_difference(void *data, const struct vxc_image_difference *d)
 {
-    struct vxc_cli *cli = data;
+    const struct diff *diff = data;
+    struct vxc_cli *cli = diff->cli;
     struct vxc_slice header = d->after_header.data != NULL ? d->after_header : d->before_header;
     json_t *described =
         header.data == NULL ? NULL : vxc_snapshot_describe_header(d->db, d->object_id, header);
@@ -150,8 +183,7 @@ static void show_difference(void *data, const struct vxc_image_difference *d)
         vxc_out_null(&cli->out);
         vxc_out_text(&cli->out, "both");
     } else {
-        vxc_out_u64(&cli->out,
-                    (uint64_t)json_integer_value(json_object_get(described, "namespace")));
+        show_namespace(cli, diff->namespaces[d->after_header.data != NULL], described);
         vxc_out_text(&cli->out, d->before_header.data == NULL  ? "second"
                                 : d->after_header.data == NULL ? "first"
                                                                : "both");
@@ -187,14 +219,19 @@ static int run_diff(struct vxc_cli *cli)
     }
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
+    struct diff diff = {cli, {json_object(), json_object()}};
+    rv = rv != VXC_OK ? rv : vxc_snapshot_read_namespaces(before.store, diff.namespaces[0], &err);
+    rv = rv != VXC_OK ? rv : vxc_snapshot_read_namespaces(after.store, diff.namespaces[1], &err);
     if (rv == VXC_OK) {
         if (memcmp(before.info.cluster_id, after.info.cluster_id, 16) != 0) {
             vxc_cli_say(cli, "the two snapshots are from different clusters");
         }
         vxc_out_begin(&cli->out, columns);
-        rv = vxc_image_diff(before.store, after.store, cli, show_difference, &err);
+        rv = vxc_image_diff(before.store, after.store, &diff, show_difference, &err);
         vxc_out_end(&cli->out);
     }
+    json_decref(diff.namespaces[0]);
+    json_decref(diff.namespaces[1]);
     vxc_image_view_close(&before);
     vxc_image_view_close(&after);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : VXC_EXIT_DONE;

@@ -43,6 +43,12 @@ json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct v
 /* Its name as member "name", or "name64" when it is not UTF-8. */
 void vxc_snapshot_take_name(json_t *to, const json_t *header);
 
+/* Adds the name of each namespace to the object `names`, by id. Omits names that are not UTF-8. */
+int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err);
+/* `item` has the id of a namespace as member "namespace". For a terminal, replaces it with the
+ * name; for JSON, adds "namespace_name". Other output keeps the id. */
+void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item);
+
 /* ---- restore (snapshot_restore.c) ---- */
 
 int vxc_run_snapshot_restore(struct vxc_cli *cli);

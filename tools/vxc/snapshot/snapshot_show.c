@@ -267,3 +267,58 @@ int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_e
     (void)json_object_set_new(all, "largest", list);
     return rv;
 }
+
+/* ---- the names of namespaces ---- */
+
+enum { ID_TEXT_SIZE = 24 }; /* bytes with NUL of a 64-bit number */
+
+static const char *id_text(const json_t *id, char text[ID_TEXT_SIZE])
+{
+    (void)snprintf(text, ID_TEXT_SIZE, "%lld", (long long)json_integer_value(id));
+    return text;
+}
+
+int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err)
+{
+    const struct vxc_row_resolver resolver = {.object = no_object};
+    const struct vxc_slice all = vxc_slice(NULL, 0);
+    struct vxc_buffer line = {0};
+    struct vxc_store_cursor *cursor;
+    struct vxc_slice key, body;
+    char id[ID_TEXT_SIZE];
+    int rv = vxc_store_cursor_open(store, VXC_DB_NAMESPACES, all, all, &cursor, err);
+
+    if (rv != VXC_OK) {
+        return rv;
+    }
+    (void)json_object_set_new(names, "0", json_string(""));
+    while ((rv = vxc_store_cursor_next(cursor, &key, &body, err)) == VXC_OK) {
+        vxc_buffer_clear(&line);
+        if (vxc_row_describe(VXC_DB_NAMESPACES, key, body, &resolver, &line) == VXC_OK) {
+            json_t *row = json_loadb((const char *)line.data, line.size, JSON_ALLOW_NUL, NULL);
+
+            if (json_object_get(row, "namespace") != NULL) {
+                (void)json_object_set(names, id_text(json_object_get(row, "id"), id),
+                                      json_object_get(row, "namespace"));
+            }
+            json_decref(row);
+        }
+    }
+    vxc_store_cursor_close(cursor);
+    vxc_buffer_free(&line);
+    return rv == VXC_ENOTFOUND ? VXC_OK : rv;
+}
+
+void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item)
+{
+    char id[ID_TEXT_SIZE];
+    json_t *name = json_object_get(names, id_text(json_object_get(item, "namespace"), id));
+
+    if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
+        (void)json_object_set(item, "namespace_name", name != NULL ? name : json_null());
+    } else if (cli->out.mode == VXC_OUT_TABLE && cli->out.terminal && name != NULL) {
+        (void)json_object_set_new(item, "namespace",
+                                  json_string_length(name) > 0 ? json_incref(name)
+                                                               : json_string("(default)"));
+    }
+}
