@@ -10,8 +10,9 @@
 
 #define VXC_HELP_ENDPOINTS                                                                         \
     "Without -e or --context, vxc uses the first of: VERTX_CLUSTER_ENDPOINTS, the current "        \
-    "context, the file ./vxc-data/endpoint, and the node installed on this machine. One member "   \
-    "is enough, because it redirects vxc to the primary."
+    "context, the file ./vxc-data/endpoint, the node installed on this machine, and the embedded " \
+    "server of your Vert.x applications. One member is enough, because it redirects vxc to the "   \
+    "primary."
 
 extern const char *const vxc_group_titles[]; /* by enum vxc_group */
 

@@ -127,6 +127,8 @@ static void put_surroundings(FILE *page)
               "the address of a node that uses the default data directory");
     roff_term(page, "/etc/vertx-cluster/vxcd.conf", NULL,
               "the configuration of the node installed on this machine");
+    roff_term(page, "~/.local/state/vertx-cluster/node/endpoint", NULL,
+              "the address of the embedded server of Vert.x applications");
 }
 
 static void put_families(FILE *page)
