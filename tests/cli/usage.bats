@@ -45,6 +45,26 @@ load helper
     prints ''
 }
 
+@test "a command of another tool gets the equivalent as a suggestion" {
+    while IFS=: read -r typed meant; do
+        read -ra words <<<"$typed"
+        exits 2 vxc "${words[@]}"
+        says "did you mean $meant?"
+    done <<'END'
+map set:"vxc map put"
+multimap add:"vxc multimap put"
+set put:"vxc set add"
+map delete:"vxc map remove"
+user del:"vxc user remove"
+member rm:"vxc member remove"
+counter remove:"vxc counter destroy"
+session rm:"vxc session expire"
+map ls:"vxc map keys" or "vxc map list"
+lock ls:"vxc lock list"
+del:"vxc map remove"
+END
+}
+
 @test "global options stand before or after the command" {
     vxc map put usage k v
     exits 0 vxc -o json map get usage k

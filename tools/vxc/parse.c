@@ -3,6 +3,7 @@
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/credentials.h"
 #include "tools/vxc/namespace.h"
+#include "tools/vxc/text/start_line.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/user/user.h"
@@ -131,6 +132,44 @@ static void say_suggestion(const char *word, const char *const *words, size_t co
     }
 }
 
+/* Commands of Redis, etcdctl and the shell, and the commands that do the same in some family. */
+static const struct {
+    const char *words, *commands; /* each name is enclosed in spaces */
+} synonyms[] = {
+    {" set put add ", " put add set "},
+    {" delete del rm remove ", " remove "},
+    {" delete del rm remove drop ", " destroy expire "},
+    {" ls ", " list keys "},
+};
+
+static bool lists_name(const char *names, const char *name)
+{
+    char enclosed[32];
+
+    return strchr(name, ' ') == NULL &&
+           snprintf(enclosed, sizeof enclosed, " %s ", name) < (int)sizeof enclosed &&
+           strstr(names, enclosed) != NULL;
+}
+
+/* Suggests the commands of the first row that matches the word and the family. False = none. */
+static bool suggest_synonyms(const struct vxc_family *family, const char *word)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; count == 0 && i < sizeof synonyms / sizeof synonyms[0]; i++) {
+        for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
+            if (lists_name(synonyms[i].words, word) && lists_name(synonyms[i].commands, c->name)) {
+                (void)fprintf(stderr, "%s \"vxc %s %s\"", count++ == 0 ? "  did you mean" : " or",
+                              family->name, c->name);
+            }
+        }
+    }
+    if (count > 0) {
+        (void)fputs("?\n", stderr);
+    }
+    return count > 0;
+}
+
 static int unknown_family(const char *word)
 {
     const char *words[WORDS_MAX];
@@ -142,7 +181,7 @@ static int unknown_family(const char *word)
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
     if (vxc_command_find(vxc_family_find("map"), word) != NULL) { /* as in etcdctl get */
         (void)fprintf(stderr, "  did you mean \"vxc map %s\"?\n", word);
-    } else {
+    } else if (!suggest_synonyms(vxc_family_find("map"), word)) {
         say_suggestion(word, words, count, "vxc ");
     }
     (void)fprintf(stderr, "  to list the commands, run: vxc help\n");
@@ -161,7 +200,9 @@ static int unknown_command(const struct vxc_family *family, const char *word)
     }
     (void)snprintf(before, sizeof before, "vxc %s ", family->name);
     (void)fprintf(stderr, "vxc: unknown command \"%s %s\"\n", family->name, word);
-    say_suggestion(word, words, count, before);
+    if (!suggest_synonyms(family, word)) {
+        say_suggestion(word, words, count, before);
+    }
     (void)fprintf(stderr, "  to list the commands, run: vxc help %s\n", family->name);
     return VXC_EXIT_USAGE;
 }
@@ -455,13 +496,33 @@ static int take_staleness(struct vxc_cli *cli)
     return 0;
 }
 
+/* Applications use the variable. vxc must not, because existing scripts run where it is set. */
+static void warn_of_namespace_variable(const struct vxc_cli *cli)
+{
+    const char *name = getenv("VERTX_CLUSTER_NAMESPACE");
+    struct vxc_buffer word = {0};
+
+    if (cli->family->scope == VXC_SCOPE_DATA && cli->value[VXC_OPTION_NAMESPACE] == NULL &&
+        name != NULL && name[0] != '\0' && vxc_start_put_word(&word, name) == 0) {
+        vxc_cli_warn("vxc does not use VERTX_CLUSTER_NAMESPACE; to select that namespace, add -n "
+                     "%.*s (-n '' selects the default one)",
+                     (int)word.size, (const char *)word.data);
+    }
+    vxc_buffer_free(&word);
+}
+
 static int prepare(struct vxc_cli *cli)
 {
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
         vxc_user_prepare_tokens(cli);
     }
-    const int rv = vxc_credentials_export(cli);
-    return rv != 0 || passes_options_on(cli) ? rv : vxc_context_enter(cli);
+    int rv = vxc_credentials_export(cli);
+
+    rv = rv != 0 || passes_options_on(cli) ? rv : vxc_context_enter(cli);
+    if (rv == 0) {
+        warn_of_namespace_variable(cli);
+    }
+    return rv;
 }
 
 static int run_command(struct vxc_cli *cli)
