@@ -3,6 +3,7 @@
 #include "base/decimal.h"
 #include "base/error.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Bytes of the unit; 0 = unknown. */
@@ -35,4 +36,18 @@ int vxc_size_read(const char *text, uint64_t bare_unit, uint64_t *bytes)
     }
     *bytes = vxc_decimal_scale(number, unit);
     return 0;
+}
+
+const char *vxc_size_text(uint64_t bytes, char text[VXC_SIZE_TEXT_SIZE])
+{
+    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB"};
+    double size = (double)bytes;
+    size_t unit = 0;
+
+    while (size >= 1000 && unit + 1 < sizeof units / sizeof units[0]) {
+        size /= 1000;
+        unit++;
+    }
+    (void)snprintf(text, VXC_SIZE_TEXT_SIZE, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
+    return text;
 }

@@ -9,4 +9,9 @@
  * beyond 64 bits is UINT64_MAX. 0 or VXC_EINVAL. */
 int vxc_size_read(const char *text, uint64_t bare_unit, uint64_t *bytes);
 
+enum { VXC_SIZE_TEXT_SIZE = 32 }; /* bytes with NUL; fits any size */
+
+/* "512 bytes" or "1.5 MB", in powers of 1000. Returns `text`. */
+const char *vxc_size_text(uint64_t bytes, char text[VXC_SIZE_TEXT_SIZE]);
+
 #endif

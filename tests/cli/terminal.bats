@@ -119,7 +119,7 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
     vxc map put "$long" k v
     on_terminal 60 vxc map list
     shows "$long"
-    on_terminal 30 vxc status
+    on_terminal 30 vxc status -v
     shows "$(vxc status -o json | jq -r .cluster_id)"
     on_terminal 60 vxc lock acquire cut --lease 1h
     handle=$(grep -o '[^ ]*\.[^ ]*' <<<"$shown" | tail -n 1)

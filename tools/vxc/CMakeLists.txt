@@ -26,7 +26,7 @@ vxc_layer(cli
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
         snapshot/snapshot_replay.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
-        status/census.c status/findings.c status/status.c
+        status/census.c status/findings.c status/status.c status/summary.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/flat_json.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c

@@ -330,7 +330,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
     for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
         vxc_out_u64(&cli->out, m->id);
         vxc_out_text(&cli->out, m->address);
-        vxc_out_text(&cli->out, vxc_member_role(m));
+        vxc_cli_show_role(cli, vxc_member_role(m));
         vxc_out_u64(&cli->out, m->match_index);
         put_optional(cli, m->silent_ms);
         if (has_sites) {

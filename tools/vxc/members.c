@@ -1,6 +1,7 @@
 #include "tools/vxc/members.h"
 
 #include "base/error.h"
+#include "node/diagnosis/status.h"
 
 static bool take_member(struct vxc_bytes bytes, struct vxc_member *member)
 {
@@ -100,4 +101,10 @@ const char *vxc_member_role(const struct vxc_member *member)
     default:
         return "standby";
     }
+}
+
+void vxc_cli_show_role(struct vxc_cli *cli, const char *role)
+{
+    vxc_out_text(&cli->out,
+                 vxc_role_for_display(role, cli->out.terminal && cli->out.mode == VXC_OUT_TABLE));
 }

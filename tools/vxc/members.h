@@ -32,4 +32,7 @@ const struct vxc_member *vxc_members_primary(const struct vxc_members *members);
 /* "primary", "backup" (a voter) or "standby". */
 const char *vxc_member_role(const struct vxc_member *member);
 
+/* Prints a role as the next field of a row; see vxc_role_for_display(). */
+void vxc_cli_show_role(struct vxc_cli *cli, const char *role);
+
 #endif

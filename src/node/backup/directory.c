@@ -4,6 +4,7 @@
 #include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/size.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/aside.h"
 #include "storage/image/image.h"
@@ -312,19 +313,6 @@ void vxc_backup_dir_leave(struct vxc_backup_dir *folder)
 
 /* ---- room ---- */
 
-static void size_text(uint64_t bytes, char text[32])
-{
-    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB"};
-    double size = (double)bytes;
-    size_t unit = 0;
-
-    while (size >= 1000 && unit + 1 < sizeof units / sizeof units[0]) {
-        size /= 1000;
-        unit++;
-    }
-    (void)snprintf(text, 32, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
-}
-
 int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
                               const char *what, struct vxc_error *err)
 {
@@ -339,9 +327,9 @@ int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_fr
     if (is_free >= bytes + stay_free) {
         return 0;
     }
-    size_text(bytes + stay_free, texts[0]);
-    size_text(is_free, texts[1]);
-    size_text(bytes + stay_free - is_free, texts[2]);
+    (void)vxc_size_text(bytes + stay_free, texts[0]);
+    (void)vxc_size_text(is_free, texts[1]);
+    (void)vxc_size_text(bytes + stay_free - is_free, texts[2]);
     return vxc_error_set(err, VXC_ENOSPC,
                          "%s: not enough disk space for %s: %s required, %s free, %s missing", path,
                          what, texts[0], texts[1], texts[2]);

@@ -3,6 +3,7 @@
 #include "base/error.h"
 
 #include "tools/vxc/site/topology.h"
+#include "tools/vxc/status/summary.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
@@ -17,7 +18,9 @@ enum { CHECKPOINT_POLL_MS = 50 };
 static void show_member(struct vxc_cli *cli, const char *name, const json_t *value)
 {
     vxc_out_text(&cli->out, name);
-    if (json_is_string(value)) {
+    if (json_is_string(value) && strcmp(name, "role") == 0) {
+        vxc_cli_show_role(cli, json_string_value(value));
+    } else if (json_is_string(value)) {
         vxc_out_text(&cli->out, json_string_value(value));
     } else {
         char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -30,26 +33,10 @@ static void show_member(struct vxc_cli *cli, const char *name, const json_t *val
 /* The time since `last_ms`, such as "1h5m", or `none` if that is 0. */
 static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, const char *none)
 {
-    static const struct {
-        uint64_t seconds;
-        char unit;
-    } units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
-    const struct vxc_clock *clock = vxc_clock_system();
-    const uint64_t now_ms = clock->wall_us(clock->data) / 1000;
-    const uint64_t age = now_ms > last_ms ? (now_ms - last_ms) / 1000 : 0;
-    char text[64];
-    size_t i = 0;
+    char text[VXC_AGE_TEXT_SIZE];
 
-    if (last_ms != 0) {
-        while (i < 2 && age < units[i].seconds) {
-            i++;
-        }
-        (void)snprintf(text, sizeof text, "%" PRIu64 "%c%" PRIu64 "%c", age / units[i].seconds,
-                       units[i].unit, age % units[i].seconds / units[i + 1].seconds,
-                       units[i + 1].unit);
-    }
     vxc_out_text(&cli->out, name);
-    vxc_out_text(&cli->out, last_ms != 0 ? text : none);
+    vxc_out_text(&cli->out, last_ms != 0 ? vxc_summary_age(last_ms, text) : none);
     vxc_out_end_row(&cli->out);
 }
 
@@ -94,10 +81,10 @@ static void show_bounds(struct vxc_cli *cli, json_t *bounds)
     vxc_out_end(&cli->out);
 }
 
-static void put_text(struct vxc_cli *cli, const json_t *status, const char *name)
+static const char *text_of(const json_t *status, const char *name)
 {
     const char *text = json_string_value(json_object_get(status, name));
-    vxc_out_text(&cli->out, text == NULL ? "" : text);
+    return text == NULL ? "" : text;
 }
 
 static void put_number(struct vxc_cli *cli, const json_t *status, const char *name)
@@ -121,16 +108,20 @@ static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc
     return vxc_status_member(d->topology.source, node->id)->is_voter ? "backup" : "standby";
 }
 
+/* `is_brief` omits the term and the digests. */
 static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *census,
-                         const struct vxc_diagnosis *diagnosis)
+                         const struct vxc_diagnosis *diagnosis, bool is_brief)
 {
     const bool has_sites = vxc_topology_has_sites(&diagnosis->topology);
-    const char *columns[] = {"id",           "address",      "site",          "role",
-                             "term",         "commit_index", "applied_index", "digest_index",
-                             "state_digest", "version",      "trouble",       NULL};
+    const char *full[] = {"id",           "address",      "site",          "role",
+                          "term",         "commit_index", "applied_index", "digest_index",
+                          "state_digest", "version",      "trouble",       NULL};
+    const char *brief[] = {"id",      "address", "site", "role", "applied_index",
+                           "version", "trouble", NULL};
+    const char **columns = is_brief ? brief : full;
 
-    if (!has_sites) {
-        memmove(&columns[2], &columns[3], sizeof columns - 3 * sizeof columns[0]);
+    for (size_t i = 2; !has_sites && columns[i] != NULL; i++) {
+        columns[i] = columns[i + 1];
     }
     vxc_out_begin(&cli->out, columns);
     for (size_t i = 0; i < census->count; i++) {
@@ -144,17 +135,18 @@ static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *cens
         if (has_sites) {
             vxc_out_text(&cli->out, vxc_topology_site_of(&diagnosis->topology, row));
         }
-        if (row->status == NULL) {
-            vxc_out_text(&cli->out, reported_role(diagnosis, &diagnosis->nodes[i]));
-        } else {
-            put_text(cli, row->status, "role");
+        vxc_cli_show_role(cli, row->status == NULL ? reported_role(diagnosis, &diagnosis->nodes[i])
+                                                   : text_of(row->status, "role"));
+        if (!is_brief) {
+            put_number(cli, row->status, "term");
+            put_number(cli, row->status, "commit_index");
         }
-        put_number(cli, row->status, "term");
-        put_number(cli, row->status, "commit_index");
         put_number(cli, row->status, "applied_index");
-        put_number(cli, row->status, "digest_index");
-        put_text(cli, row->status, "state_digest");
-        put_text(cli, row->status, "version");
+        if (!is_brief) {
+            put_number(cli, row->status, "digest_index");
+            vxc_out_text(&cli->out, text_of(row->status, "state_digest"));
+        }
+        vxc_out_text(&cli->out, text_of(row->status, "version"));
         vxc_out_text(&cli->out, vxc_trouble_text(diagnosis, i));
         vxc_out_end_row(&cli->out);
     }
@@ -196,12 +188,21 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *cen
 {
     static const char *const columns[] = {"what", "value", NULL};
     const bool table = cli->out.mode == VXC_OUT_TABLE;
+    const bool is_summary = table && cli->out.terminal && !vxc_cli_has(cli, VXC_OPTION_VERBOSE);
     const char *name;
     json_t *value;
 
+    if (table && cli->out.terminal) {
+        vxc_summary_show_verdict(cli, diagnosis);
+    }
     if (table) {
-        show_members(cli, census, diagnosis);
+        show_members(cli, census, diagnosis,
+                     is_summary && !vxc_cli_has(cli, VXC_OPTION_CHECKPOINT));
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
+    }
+    if (is_summary) {
+        vxc_summary_show_data(cli, diagnosis);
+        return;
     }
     vxc_out_begin(&cli->out, columns);
     json_object_foreach(status, name, value)
@@ -420,15 +421,16 @@ const struct vxc_cli_command vxc_status_commands[] = {
     {.name = "",
      .arguments = "",
      .help = "show the role, indexes and health of every member",
-     .details = "Polls all members concurrently, for at most 2 seconds. The list of members is "
-                "followed by the details and limits of the first node reached, and by a warning "
-                "for each finding.\n"
+     .details = "Polls all members concurrently, for at most 2 seconds. A terminal shows whether "
+                "the cluster is healthy, its members, the size of its data and its last backup. A "
+                "pipe gets the details of the first node reached. Each finding causes a warning.\n"
                 "Exits with 3 if there is no primary, and with 6 if the endpoints belong to "
                 "different clusters.",
      .example = "vxc status\n"
                 "vxc status -o json | jq '.members[].role'\n"
                 "vxc status --checkpoint",
      .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_VERBOSE, "also show the details and limits of the first node reached"},
          {VXC_OPTION_CHECKPOINT,
           "compare the state digests of all members at one index; exit 6 if they differ"}),
      .options = VXC_OPTION_BIT(CHECKPOINT),

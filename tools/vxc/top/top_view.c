@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "client/payload.h"
 #include "tools/vxc/site/topology.h"
+#include "tools/vxc/text/terminal.h"
 
 #include <inttypes.h>
 #include <time.h>
@@ -115,7 +116,8 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
     unsigned percent;
     uint64_t lag;
 
-    vxc_top_table_cell(t, "%s", role == NULL ? "?" : role);
+    vxc_top_table_cell(t, "%s",
+                       role == NULL ? "?" : vxc_role_for_display(role, vxc_terminal_is(stdout)));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "term"));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "commit_index"));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "applied_index"));
