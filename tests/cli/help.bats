@@ -109,3 +109,23 @@ examples() { # COMMAND
         wait "$pid" || [ $? -eq 143 ]
     done <<<"$scripts"
 }
+
+@test "every command that a message, a script, the web UI or the manual names exists" {
+    exits 0 python3 "$BATS_TEST_DIRNAME/named_commands.py"
+    [ "${output% commands checked}" -ge 900 ]
+}
+
+@test "that check finds wrong families, commands and options in each kind of file" {
+    printf '%s\n' 'puts("run: vxc lock "' '     "get NAME");' >wrong.c
+    printf '%s\n' 'fail("see vxc -n shop map get m k" + " --ttl 1s");' >Wrong.java
+    printf '%s\n' 'vxc backup FILE' 'vxc help member join' >wrong.sh
+    # shellcheck disable=SC2016 # Markdown
+    printf '%s\n' 'Run `vxc status' '--all`, or `vxc lock run l -- ls -l`.' >wrong.md
+    exits 1 python3 "$BATS_TEST_DIRNAME/named_commands.py" wrong.c Wrong.java wrong.sh wrong.md
+    prints 'wrong.c:1: vxc lock get does not exist
+Wrong.java:1: vxc map get has no option --ttl
+wrong.sh:1: vxc backup does not exist
+wrong.sh:2: vxc member join does not exist
+wrong.md:1: vxc status has no option --all
+6 commands checked'
+}

@@ -41,7 +41,7 @@ function lockCells(l, now) {
 
 function showLocks(data, locks, now) {
     const isPart = data.total_locks > locks.length;
-    const part = `${locks.length} of ${number(data.total_locks)} shown. To inspect another lock: vxc lock get NAME`;
+    const part = `${locks.length} of ${number(data.total_locks)} shown. To inspect another lock: vxc lock info NAME`;
     fill(
         "locks",
         locks.map((l) => ({ key: l.key, cells: lockCells(l, now) })),
