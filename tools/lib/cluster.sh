@@ -5,15 +5,11 @@
 cluster=./vxc-cluster
 first_port=7401
 port_count=3
+web_ui='' # of node 1; every node has one
 examples='vxc member list ; vxc member transfer ; vxc status --checkpoint ; vxc --help'
 
 data_of() {
     printf '%s/%s\n' "$cluster" "$1"
-}
-
-# Does anybody listen there (state 0A)?
-port_is_taken() {
-    grep -qE "^ *[0-9]+: [0-9A-F]+:$(printf '%04X' "$1") [0-9A-F]+:0000 0A " /proc/net/tcp /proc/net/tcp6
 }
 
 # The ports of a cluster stay as they were when it began: they are in its members' addresses.
@@ -59,7 +55,9 @@ endpoints_of() {
 show_start() {
     shown_node=$1
     shift
-    set -- --node-id "$shown_node" --port "$(port_of "$shown_node")" "$@"
+    admin=$(admin_address $(($(port_of "$shown_node") + 80)))
+    [ "$shown_node" != 1 ] || web_ui=http://$admin/
+    set -- --node-id "$shown_node" --port "$(port_of "$shown_node")" --admin "$admin" "$@"
     printf '%s$ vxcd --data %s %s &%s\n' "$bold" "$(data_of "$shown_node")" "$*" "$plain"
     start_node "$shown_node" "$@"
 }
@@ -81,6 +79,7 @@ start_cluster() {
     for member in 1 2 3; do
         await_node "$member"
     done
+    say "web UI: $web_ui"
 }
 
 # primary: its number, waited for.
@@ -98,7 +97,11 @@ primary() {
 
 # show_members OPTION…
 show_members() {
-    show vxc status -o table "$@" 2>&1 | awk '/^$/ { rest = 1 } !rest || /^vxc:/'
+    if [ -t 1 ]; then
+        show vxc status "$@" || true # a finding does not end the demo
+    else
+        show vxc status -o table "$@" 2>&1 | awk '/^$/ { rest = 1 } !rest || /^vxc:/'
+    fi
 }
 
 demonstrate_cluster() {
@@ -126,6 +129,7 @@ follow_cluster() {
     say "in another terminal:  export PATH=$root/build/release:\$PATH" \
         "VERTX_CLUSTER_ENDPOINTS=$VERTX_CLUSTER_ENDPOINTS"
     say "then, for example:  $examples"
+    say "web UI: $web_ui"
     trap 'printf "\n"; stop_nodes; say "stopped; the data is kept in $cluster"; exit 0' INT TERM HUP
     while :; do
         for number in $(running_nodes); do

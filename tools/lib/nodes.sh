@@ -44,6 +44,18 @@ stop_nodes() {
     started_nodes=''
 }
 
+# Whether a process listens on the port (state 0A).
+port_is_taken() {
+    grep -qE "^ *[0-9]+: [0-9A-F]+:$(printf '%04X' "$1") [0-9A-F]+:0000 0A " /proc/net/tcp /proc/net/tcp6
+}
+
+# admin_address PORT: an unused address for --admin. The step keeps nodes with adjacent ports apart.
+admin_address() {
+    admin_port=$1
+    while port_is_taken "$admin_port"; do admin_port=$((admin_port + 1000)); done
+    printf '127.0.0.1:%s\n' "$admin_port"
+}
+
 # start_node NUMBER OPTION…: does not wait.
 start_node() {
     number=$1

@@ -117,6 +117,8 @@ demonstrate_vertx() {
     for variable in $(env | sed -n 's/^\(VERTX_CLUSTER_[A-Z_]*\)=.*/\1/p'); do unset "$variable"; done
     demo_state=$(mktemp -d)
     export XDG_STATE_HOME="$demo_state" XDG_CACHE_HOME="$demo_state"
+    VERTX_CLUSTER_ADMIN=$(admin_address 7390)
+    export VERTX_CLUSTER_ADMIN VERTX_CLUSTER_STANDALONE=true # one node is intended, even in a container
     trap stop_demo EXIT
     trap 'printf "\n"; exit 130' INT
     trap 'exit 143' TERM HUP
@@ -126,6 +128,7 @@ demonstrate_vertx() {
     first=$application
     await "the first call" has_printed 1 "$first" 'call .*fencing token'
     cat "$logs/example-1.log"
+    grep '^web UI: ' "$demo_state/vertx-cluster/node.log"
 
     step "a second application finds that node, and calls the first"
     start_application 2
@@ -149,7 +152,9 @@ demonstrate_vertx() {
     if [ -n "$once" ]; then
         show java -jar "$example" --once
     else
-        say "stop with Ctrl-C; in another terminal:  XDG_STATE_HOME=$demo_state java -jar $example"
+        say "stop with Ctrl-C; in another terminal:  export XDG_STATE_HOME=$demo_state VERTX_CLUSTER_STANDALONE=true"
+        say "then, for example:  java -jar $example ; $root/build/release/vxc node list"
+        say "web UI: http://$VERTX_CLUSTER_ADMIN/"
         trap 'printf "\n"' INT # interrupts the wait
         java -jar "$example" &
         applications=$!

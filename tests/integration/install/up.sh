@@ -3,11 +3,18 @@
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 
+# The file "output" is that of a demonstration.
+check_first_impression() {
+    check 'it prints the address of the web UI' grep -E 'web UI: http://127.0.0.1:[0-9]+/$' output
+    equal 'it shows no migration' '' "$(grep state_format_migrated output)"
+}
+
 cd "$work" || exit
 if [ "${1:-}" = sites ]; then
     for epoch in 2 3; do # the second run continues with the data of the first
         check "tools/up sites, to epoch $epoch" "$repository/tools/up" --no-install --once sites
         cp check.out output
+        check_first_impression
         equal 'it counts its runs' $((epoch - 1)) "$(grep -A 1 'counter add visits' output | tail -n 1)"
         equal 'the value survives the switchover, the failover and the lost write' 'world world world' \
             "$(grep -A 1 'map get greetings hello' output | grep -v '^[$-]' | xargs)"
@@ -19,14 +26,19 @@ if [ "${1:-}" = sites ]; then
     finish
 elif [ "${1:-}" != vertx ]; then
     check "tools/up $*" "$repository/tools/up" --no-install --once "$@"
+    cp check.out output
+    check_first_impression
     finish
 fi
 
 # The user has endpoints in the environment, as the README suggests, and an embedded node of their own.
+# The manager takes the variable of Kubernetes as evidence of a container.
 mkdir state tmp
-check 'tools/up vertx' env XDG_STATE_HOME="$work/state" TMPDIR="$work/tmp" \
+check 'tools/up vertx' env KUBERNETES_SERVICE_HOST=127.0.0.1 XDG_STATE_HOME="$work/state" TMPDIR="$work/tmp" \
     VERTX_CLUSTER_ENDPOINTS="127.0.0.1:$(free_port)" "$repository/tools/up" --no-install --once vertx
 cp check.out output
+check_first_impression
+equal 'it shows no container warning' '' "$(grep 'in a container' output)"
 check 'the applications use the embedded node' grep -F "data in $work/tmp/" output
 equal 'no data is left' '' "$(find state tmp -mindepth 1)"
 equal 'no process is left' '' "$(pgrep -af "vxcd.* $work/")"
