@@ -34,7 +34,8 @@ displays() {
             grep -qE '^Last backup: [0-9]+m[0-9]+s ago$' <<<"$output"
     }
     cli_wait_until is_summary || { echo "$output" && false; }
-    [ "$(grep -cv '^vxc: \|^  ' <<<"$output")" -eq 10 ]
+    [ "$(grep -cv '^vxc: \|^  ' <<<"$output")" -eq 11 ]
+    grep -x "Cluster id:  $(vxc status -o json | jq -r .cluster_id)" <<<"$output"
     [ "$(grep -v '^vxc: \|^  ' <<<"$output" | wc -L)" -le 80 ]
 }
 

@@ -93,6 +93,9 @@ void vxc_summary_show_data(struct vxc_cli *cli, const struct vxc_diagnosis *d)
     put_size(&out, d->topology.source);
     vxc_buffer_format(&out, "\nLast backup: ");
     put_backup(&out, d);
+    if (d->topology.source != NULL && d->topology.source->cluster_id[0] != '\0') {
+        vxc_buffer_format(&out, "\nCluster id:  %s", d->topology.source->cluster_id);
+    }
     vxc_buffer_format(&out, "\nDetails:     vxc status -v\n");
     print(cli, &out);
 }

@@ -12,7 +12,7 @@ const char *vxc_summary_age(uint64_t unix_ms, char text[VXC_AGE_TEXT_SIZE]);
 /* Whether the cluster is healthy, and otherwise its most severe finding. */
 void vxc_summary_show_verdict(struct vxc_cli *cli, const struct vxc_diagnosis *diagnosis);
 
-/* The size of the data, and the newest backup of any member. */
+/* The size of the data, the newest backup of any member, and the cluster id. */
 void vxc_summary_show_data(struct vxc_cli *cli, const struct vxc_diagnosis *diagnosis);
 
 #endif
