@@ -4,7 +4,9 @@
 #include "base/error.h"
 #include "base/order.h"
 
+#include <inttypes.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Reads a unit and advances *text past it. Returns its milliseconds; 0 = unknown. */
@@ -52,4 +54,24 @@ int vxc_duration_read(const char *text, uint64_t *ms)
     }
     *ms = vxc_min_u64(total, VXC_DURATION_MS_MAX);
     return 0;
+}
+
+const char *vxc_duration_text(uint64_t ms, char text[VXC_DURATION_TEXT_SIZE])
+{
+    static const uint64_t units_s[] = {86400, 3600, 60, 1};
+    const uint64_t seconds = ms / 1000;
+    size_t i = 0;
+
+    while (i < 3 && seconds < units_s[i]) {
+        i++;
+    }
+    if (i == 3) {
+        (void)snprintf(text, VXC_DURATION_TEXT_SIZE, "%" PRIu64 "%s", seconds > 0 ? seconds : ms,
+                       seconds > 0 ? "s" : "ms");
+    } else {
+        (void)snprintf(text, VXC_DURATION_TEXT_SIZE, "%" PRIu64 "%c%" PRIu64 "%c",
+                       seconds / units_s[i], "dhms"[i], seconds % units_s[i] / units_s[i + 1],
+                       "dhms"[i + 1]);
+    }
+    return text;
 }

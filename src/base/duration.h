@@ -11,4 +11,9 @@
  * VXC_EINVAL. */
 int vxc_duration_read(const char *text, uint64_t *ms);
 
+enum { VXC_DURATION_TEXT_SIZE = 32 }; /* bytes with NUL; fits any duration */
+
+/* "2d3h", "59m58s" or "500ms": the two longest units, rounded down. Returns `text`. */
+const char *vxc_duration_text(uint64_t ms, char text[VXC_DURATION_TEXT_SIZE]);
+
 #endif

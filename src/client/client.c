@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "client/levels.h"
 #include "client/payload.h"
 #include "client/pin.h"
 
@@ -813,6 +814,15 @@ uint64_t vxc_client_epoch(struct vxc_client *client)
     epoch = vxc_router_epoch(&client->router);
     unlock(client);
     return epoch;
+}
+
+unsigned vxc_client_levels(struct vxc_client *client)
+{
+    lock(client);
+    const unsigned levels = vxc_core_levels(client->core);
+
+    unlock(client);
+    return levels;
 }
 
 bool vxc_client_reached(struct vxc_client *client)

@@ -241,4 +241,6 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core);
 /* For a scout: has a hello reply arrived since the last call? */
 bool vxc_core_take_report(struct vxc_core *core);
 
+unsigned vxc_core_levels(const struct vxc_core *core); /* see levels.h */
+
 #endif

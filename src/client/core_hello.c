@@ -67,6 +67,12 @@ static void note_features(struct vxc_core *core, const struct vxc_msg_hello_repl
 {
     core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
     core->has_order = (h->features & FEATURE_ORDER) != 0;
+    core->levels = h->levels;
+}
+
+unsigned vxc_core_levels(const struct vxc_core *core)
+{
+    return core->levels;
 }
 
 /* Nothing that the node says is used unless this succeeds. */

@@ -223,6 +223,7 @@ struct vxc_core {
     struct vxc_server server;
     uint64_t reported_epoch; /* by the server; 0 = a release without sites */
     bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
+    uint8_t levels;          /* of the user in the namespace, from the last hello reply */
     bool has_order;          /* the server keeps the session's writes in order */
     bool has_report;         /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];

@@ -1,6 +1,6 @@
 # *_system.bats needs root, and *_tools.bats other shells and linters. The default tier has the basic commands on one
 # node. Large transfers, sites and diagnosis are in the full tier.
-set(extended "_tools$|^(access|check|context|help|lock_run|member.*|redirect|shell|status|terminal|tls|user)$")
+set(extended "_tools$|^(access|check|context|help|lock_run|member.*|redirect|shell|status|terminal|tls|user|views)$")
 set(full "^(bench|import_check|snapshot|snapshot_pipe|transfer|site.*|debug|doctor|top)$")
 set(system "_system$")
 

@@ -5,6 +5,7 @@ vxc_layer(cli
         limit.c map.c member.c member_add.c member_stop.c members.c multimap.c namespace.c
         node.c offline.c parse.c pending_writes.c replace.c session.c set.c simple.c source.c
         state_view.c transfer.c txn.c wait.c watch.c
+        namespace_commands.c registration.c
         check/check.c
         completion/candidates.c completion/completion.c completion/live_names.c
         config/config.c config/config_page.c
@@ -33,6 +34,7 @@ vxc_layer(cli
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
+        view/applications.c view/empty.c view/locks.c view/namespaces.c view/view.c
     LINK vxc_inspect vxc_client vxc_node vxc_tls
         PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT PkgConfig::EVENT)
 if(VXC_SANITIZE)

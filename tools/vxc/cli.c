@@ -410,7 +410,7 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
     return 0;
 }
 
-int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format)
+int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -419,7 +419,7 @@ int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format)
     if (rv == 0) {
         json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
 
-        *format = vxc_status_number(status, "state_format");
+        *number = vxc_status_number(status, name);
         json_decref(status);
     }
     return rv;
@@ -472,6 +472,9 @@ int vxc_cli_confirm(struct vxc_cli *cli)
             "this cannot be undone, and there is no terminal to confirm on; add --yes");
     }
     rv = vxc_context_check(cli); /* nobody says yes to a cluster that is not known */
+    if (rv == 0 && cli->command->preview != NULL) {
+        rv = cli->command->preview(cli);
+    }
     return rv != 0 ? rv : vxc_cli_ask(cli, "this cannot be undone. Continue?");
 }
 

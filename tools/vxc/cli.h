@@ -208,6 +208,8 @@ struct vxc_cli_command {
     bool uses_namespace; /* although its family has VXC_SCOPE_CLUSTER */
     int stop_after;      /* after so many arguments all words are arguments; 0 = never */
     int (*run)(struct vxc_cli *cli); /* instead of operation, fields, show */
+    /* Prints what a destructive command affects, before the prompt. Returns 0 or an exit status. */
+    int (*preview)(struct vxc_cli *cli);
 };
 
 /* What --namespace means to the commands of a family. */
@@ -261,6 +263,7 @@ struct vxc_cli {
     uint32_t max_staleness_ms; /* 0 = reads are linearizable */
     bool quiet;
     bool verbose;
+    bool spans_namespaces; /* the command has listed all of them (view/view.h) */
     struct vxc_out out;
     struct vxc_client *client; /* made on demand */
     struct vxc_keep *keep;     /* NULL = the process runs only this command */
@@ -325,8 +328,8 @@ void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply);
 /* The request flags of a read that honors --max-staleness. vxc_cli_call() adds them. */
 unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
-/* The state format of the cluster; 0 = the node does not report it. Returns like vxc_cli_call(). */
-int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format);
+/* A number in the node's status; 0 if it does not report it. Returns like vxc_cli_call(). */
+int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
 /* Opens the session of this run. */
 int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Asks for confirmation on a terminal, and demands --yes elsewhere. Returns 0 or VXC_EXIT_UNSAFE.

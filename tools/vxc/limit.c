@@ -17,7 +17,7 @@
 static int require_format(struct vxc_cli *cli)
 {
     uint64_t format = 0;
-    const int rv = vxc_cli_state_format(cli, &format);
+    const int rv = vxc_cli_status_number(cli, "state_format", &format);
 
     return rv != 0 || format >= VXC_FORMAT_ACCESS
                ? rv

@@ -9,8 +9,7 @@
 #define SUGGESTED_FROM_MAX 64u   /* names that a mistyped one is compared with */
 #define CURSOR_SIZE_MAX    4096u /* bytes */
 
-/* The command only reads or removes, so it must not create the namespace. */
-static bool only_looks(const struct vxc_cli *cli)
+bool vxc_namespace_only_reads(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
 
@@ -167,7 +166,7 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
         }
         return 0;
     case VXC_SCOPE_DATA:
-        return only_looks(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
+        return vxc_namespace_only_reads(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
                    ? vxc_namespace_look(cli, nowhere)
                    : 0;
     case VXC_SCOPE_FILTER:

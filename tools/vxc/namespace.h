@@ -17,6 +17,9 @@ int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere);
 /* The same, but a namespace that the caller cannot see is an error: entering it could create it. */
 int vxc_namespace_require(struct vxc_cli *cli, bool *nowhere);
 
+/* Whether the command only reads or removes, so that it must not create the namespace. */
+bool vxc_namespace_only_reads(const struct vxc_cli *cli);
+
 /* The namespace to which an administrative command is limited; NULL = none, also for "*". */
 const char *vxc_namespace_filter(const struct vxc_cli *cli);
 

@@ -4,6 +4,7 @@
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/view/view.h"
 
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -15,7 +16,7 @@ static void on_node(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_byte
     vxc_out_end_row(&cli->out);
 }
 
-static int run_list(struct vxc_cli *cli)
+static int list_rows(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"node", "info", NULL};
     struct vxc_request request = vxc_request(VXC_CALL_NODE_LIST);
@@ -26,6 +27,11 @@ static int run_list(struct vxc_cli *cli)
         vxc_out_end(&cli->out);
     }
     return rv;
+}
+
+static int run_list(struct vxc_cli *cli)
+{
+    return vxc_view_run(cli, vxc_view_nodes, list_rows);
 }
 
 /* ---- join: a node entry as long as this process lives ---- */
@@ -100,7 +106,9 @@ const struct vxc_cli_command vxc_node_commands[] = {
      .arguments = "",
      .help = "list the application nodes in join order",
      .details = "An application node is an entry in the node registry, such as a Vert.x instance. "
-                "For the servers of the cluster, see vxc member list.",
+                "For the servers of the cluster, see vxc member list.\n"
+                "On a terminal, it shows the program, host and process id of each node, and covers "
+                "all namespaces unless -n is given.",
      .example = "vxc node list",
      .options = VXC_OPTION_BIT(LIMIT),
      .only_reads = true,

@@ -7,6 +7,7 @@
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/user/user.h"
+#include "tools/vxc/view/view.h"
 #include "wire/message.h"
 
 #include <assert.h>
@@ -541,6 +542,7 @@ static int run_command(struct vxc_cli *cli)
     }
     rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_simple(cli);
     if (rv <= VXC_EXIT_FALSE && !passes_options_on(cli)) {
+        vxc_view_explain_empty(cli, rv);
         vxc_credentials_report_unused(cli);
     }
     return rv;

@@ -1,5 +1,6 @@
-/* session, namespace, registration: what clients hold. */
+/* The commands that list and expire sessions. */
 #include "base/error.h"
+#include "base/order.h"
 
 #include "client/payload.h"
 #include "fsm/command.h"
@@ -7,14 +8,26 @@
 #include "tools/vxc/cli.h"
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/text.h"
-#include "tools/vxc/transfer.h"
+#include "tools/vxc/view/view.h"
 
-/* ---- sessions ---- */
+#include <inttypes.h>
 
-static const char *const session_columns[] = {
-    "session",   "name",       "namespace", "timeout_ms",    "idle_ms",
-    "connected", "locks_held", "waiting",   "registrations", "watches",
-    "node",      "kind",       "address",   "user",          NULL};
+/* The preview of an expiry fits a screen. */
+enum { PREVIEW_LOCKS_MAX = 10, PREVIEW_NAME_COLUMNS = 200 };
+
+#define SESSION_COLUMNS                                                                            \
+    "name", "namespace", "timeout_ms", "idle_ms", "connected", "locks_held", "waiting",            \
+        "registrations", "watches", "node", "kind", "address", "user"
+
+/* Pipes get the released columns. */
+static const char *const *session_columns(const struct vxc_out *out)
+{
+    static const char *const piped[] = {"session", SESSION_COLUMNS, NULL};
+    static const char *const interactive[] = {"session", "process", SESSION_COLUMNS, NULL};
+    static const char *const json[] = {"session", SESSION_COLUMNS, "program", "host", "pid", NULL};
+
+    return vxc_out_is_json(out) ? json : vxc_out_is_interactive(out) ? interactive : piped;
+}
 
 /* The namespace to which the command is limited; NULL = none. The server limits all users but
  * operators, and an earlier release does not report a session's namespace. */
@@ -27,7 +40,7 @@ static int find_filter(struct vxc_cli *cli, const char **filter)
     if (*filter == NULL) {
         return 0;
     }
-    rv = vxc_cli_state_format(cli, &format);
+    rv = vxc_cli_status_number(cli, "state_format", &format);
     if (rv == 0 && format < VXC_FORMAT_ACCESS) {
         vxc_cli_say(cli, "until all members are upgraded, --namespace does not hide the sessions "
                          "of other namespaces from an operator");
@@ -36,40 +49,36 @@ static int find_filter(struct vxc_cli *cli, const char **filter)
     return rv;
 }
 
-static bool is_in(const struct vxc_session_record *s, const char *filter)
+static bool is_in(const struct vxc_msg_session_info *s, const char *filter)
 {
-    return filter == NULL ||
-           vxc_slice_equal(vxc_slice_of(s->namespace_name), vxc_slice_of_string(filter));
+    return filter == NULL || vxc_slice_equal(s->namespace_name, vxc_slice_of_string(filter));
 }
 
-/* The public struct vxc_session_record cannot grow, so the user is read from the record itself. */
-static struct vxc_slice user_of(struct vxc_bytes record)
+static void show_session(struct vxc_out *out, const struct vxc_msg_session_info *s)
 {
-    struct vxc_message m;
-
-    return vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) == 0
-               ? m.session_info.user
-               : vxc_slice(NULL, 0);
-}
-
-static void show_session(struct vxc_cli *cli, const struct vxc_session_record *s,
-                         struct vxc_bytes record)
-{
-    vxc_out_u64(&cli->out, s->session);
-    vxc_out_bytes(&cli->out, vxc_slice_of(s->name));
-    vxc_out_bytes(&cli->out, vxc_slice_of(s->namespace_name));
-    vxc_out_u64(&cli->out, s->timeout_ms);
-    vxc_out_u64(&cli->out, s->idle_ms);
-    vxc_out_bool(&cli->out, s->connected);
-    vxc_out_u64(&cli->out, s->locks_held);
-    vxc_out_u64(&cli->out, s->locks_waiting);
-    vxc_out_u64(&cli->out, s->registrations);
-    vxc_out_u64(&cli->out, s->watches);
-    vxc_out_bytes(&cli->out, vxc_slice_of(s->node_id));
-    vxc_out_text(&cli->out, s->legacy ? "legacy" : "managed");
-    vxc_out_bytes(&cli->out, vxc_slice_of(s->address));
-    vxc_out_bytes(&cli->out, user_of(record));
-    vxc_out_end_row(&cli->out);
+    vxc_out_u64(out, s->session);
+    if (vxc_out_is_interactive(out)) {
+        vxc_view_put_process(out, VXC_PROCESS_OF_FIELDS(s), vxc_slice(NULL, 0));
+    }
+    vxc_out_bytes(out, s->name);
+    vxc_out_bytes(out, s->namespace_name);
+    vxc_out_u64(out, s->timeout_ms);
+    vxc_out_u64(out, s->idle_ms);
+    vxc_out_bool(out, s->connected);
+    vxc_out_u64(out, s->locks_held);
+    vxc_out_u64(out, s->locks_waiting);
+    vxc_out_u64(out, s->registrations);
+    vxc_out_u64(out, s->watches);
+    vxc_out_bytes(out, s->node_id);
+    vxc_out_text(out, s->legacy ? "legacy" : "managed");
+    vxc_out_bytes(out, s->address);
+    vxc_out_bytes(out, s->user);
+    if (vxc_out_is_json(out)) {
+        vxc_out_bytes(out, s->program);
+        vxc_out_bytes(out, s->host);
+        vxc_out_u64(out, s->pid);
+    }
+    vxc_out_end_row(out);
 }
 
 struct listing {
@@ -81,17 +90,18 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
                        struct vxc_bytes second)
 {
     struct listing *listing = data;
-    struct vxc_session_record s;
+    struct vxc_message m;
 
-    if (vxc_session_record_read(second.size > 0 ? second : first, &s) != VXC_OK) {
+    if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(second.size > 0 ? second : first),
+                           &m) != VXC_OK) {
         vxc_cli_say(cli, "skipped a session record that this version cannot read");
         return false;
     }
-    if (!is_in(&s, listing->filter)) {
+    if (!is_in(&m.session_info, listing->filter)) {
         listing->hidden++;
         return false;
     }
-    show_session(cli, &s, second.size > 0 ? second : first);
+    show_session(&cli->out, &m.session_info);
     return true;
 }
 
@@ -104,19 +114,22 @@ static int run_session_list(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    vxc_out_begin(&cli->out, session_columns);
+    vxc_out_begin(&cli->out, session_columns(&cli->out));
     rv = vxc_cli_select_rows(cli, &request, &listing, on_session);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
     if (listing.hidden > 0 && vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) == NULL) {
         vxc_cli_say(cli, "sessions of other namespaces are not shown; show all with -n '*'");
+    } else if (rv == 0 && cli->out.rows == 0 && vxc_out_is_interactive(&cli->out)) {
+        vxc_cli_say(cli, "no sessions%s; vxc top also shows clients without a session",
+                    listing.filter != NULL ? " in this namespace" : "");
     }
     return rv;
 }
 
 /* The session of the argument, valid until the next call. VXC_EXIT_FALSE: there is none. */
-static int find_session(struct vxc_cli *cli, struct vxc_session_record *s, struct vxc_bytes *record)
+static int find_session(struct vxc_cli *cli, struct vxc_message *m)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
     struct vxc_reply reply;
@@ -130,38 +143,106 @@ static int find_session(struct vxc_cli *cli, struct vxc_session_record *s, struc
     }
     rv = find_filter(cli, &filter);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
+    if (rv == 0 && !reply.found && vxc_out_is_interactive(&cli->out)) {
+        vxc_cli_say(cli, "no such session (see vxc session list)");
+    }
     if (rv != 0 || !reply.found) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
-    *record = reply.value;
-    if (vxc_session_record_read(reply.value, s) != VXC_OK) {
+    if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(reply.value), m) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "this version cannot read the session record");
     }
-    return is_in(s, filter) ? 0
-                            : vxc_cli_fail(cli, VXC_EXIT_FALSE,
-                                           "the session belongs to another namespace; select that "
-                                           "one with -n, or all with -n '*'");
+    return is_in(&m->session_info, filter)
+               ? 0
+               : vxc_cli_fail(cli, VXC_EXIT_FALSE,
+                              "the session belongs to another namespace; select that "
+                              "one with -n, or all with -n '*'");
 }
 
 static int run_session_get(struct vxc_cli *cli)
 {
-    struct vxc_session_record s = {0};
-    struct vxc_bytes record = {0};
-    const int rv = find_session(cli, &s, &record);
+    struct vxc_message m = {0};
+    const int rv = find_session(cli, &m);
 
     if (rv == 0) {
-        vxc_out_begin_single(&cli->out, session_columns);
-        show_session(cli, &s, record);
+        vxc_out_begin_single(&cli->out, session_columns(&cli->out));
+        show_session(&cli->out, &m.session_info);
         vxc_out_end(&cli->out);
     }
     return rv;
 }
 
+static void preview_name(const char *label, struct vxc_slice name)
+{
+    struct vxc_buffer text = {0};
+
+    if (vxc_text_escape(&text, vxc_text_fit(name, PREVIEW_NAME_COLUMNS)) == VXC_OK) {
+        (void)fprintf(stderr, "%s%.*s\n", label, (int)text.size,
+                      text.size > 0 ? (const char *)text.data : "");
+    }
+    vxc_buffer_free(&text);
+}
+
+/* Prints the first locks of the session. They only inform, so a failure ends the list. */
+static void preview_locks(struct vxc_cli *cli, uint64_t session, uint64_t held)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_LOCK_SEARCH);
+    struct vxc_reply previous = {0}, reply;
+    struct vxc_bytes name, record;
+    uint64_t shown = 0;
+
+    request.what = VXC_LOCKS_HELD;
+    request.id = session;
+    request.limit_rows = PREVIEW_LOCKS_MAX;
+    do {
+        const int rv = vxc_client_call(cli->client, &request, &reply);
+
+        vxc_reply_free(&previous);
+        previous = reply;
+        request.cursor = rv == 0 ? reply.next : vxc_bytes(NULL, 0);
+        for (; rv == 0 && shown < PREVIEW_LOCKS_MAX && vxc_rows_next(&reply.rows, &name, &record);
+             shown++) {
+            preview_name("  lock ", vxc_slice_of(name));
+        }
+    } while (request.cursor.data != NULL && shown < vxc_min_u64(held, PREVIEW_LOCKS_MAX));
+    vxc_reply_free(&previous);
+}
+
+static int preview_expiry(struct vxc_cli *cli)
+{
+    const struct vxc_msg_session_info *s;
+    struct vxc_process_text text;
+    struct vxc_message m = {0};
+    bool nowhere;
+    int rv = vxc_namespace_enter(cli, &nowhere);
+
+    rv = rv != 0 ? rv : nowhere ? VXC_EXIT_FALSE : find_session(cli, &m);
+    if (rv != 0) {
+        return rv;
+    }
+    s = &m.session_info;
+    preview_name("The session belongs to ",
+                 vxc_process_format(VXC_PROCESS_OF_FIELDS(s), s->name, &text));
+    (void)fprintf(stderr,
+                  "It loses its locks (%" PRIu64 "), queued lock requests (%" PRIu64
+                  "), registrations (%" PRIu64 ") and watches (%" PRIu64 ").\n",
+                  s->locks_held, s->locks_waiting, s->registrations, s->watches);
+    if (s->locks_held > 0) {
+        preview_locks(cli, s->session, s->locks_held);
+    }
+    if (s->node_id.size > 0) {
+        (void)fputs("Its application node leaves the cluster until it rejoins. Its singletons, and "
+                    "possibly its HA verticles, move to other nodes.\n",
+                    stderr);
+    }
+    vxc_cli_hang_up(cli);
+    return 0;
+}
+
 static int run_session_expire(struct vxc_cli *cli)
 {
-    struct vxc_session_record s;
-    struct vxc_bytes record;
-    const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &s, &record) : 0;
+    struct vxc_message m;
+    const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &m) : 0;
 
     return rv != 0 ? rv : vxc_cli_run_simple(cli);
 }
@@ -188,7 +269,8 @@ const struct vxc_cli_command vxc_session_commands[] = {
      .arguments = "ID",
      .help = "expire a session immediately",
      .details = "Releases the locks of the session, and removes its registrations, watches and "
-                "application node. Exits 1 if the session does not exist.",
+                "application node. The node's singletons move to other nodes. Exits 1 if the "
+                "session does not exist.",
      .example = "vxc session expire 42 --yes",
      .args_min = 1,
      .args_max = 1,
@@ -196,252 +278,7 @@ const struct vxc_cli_command vxc_session_commands[] = {
      .fields = "i",
      .show = VXC_SHOW_DONE,
      .destructive = true,
-     .run = run_session_expire},
-    {0},
-};
-
-/* ---- namespaces ---- */
-
-static void on_namespace(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    (void)second;
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_end_row(&cli->out);
-}
-
-static int run_namespace_list(struct vxc_cli *cli)
-{
-    static const char *const columns[] = {"name", NULL};
-    struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
-    vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_namespace);
-    if (rv == 0 || cli->out.rows > 0) {
-        vxc_out_end(&cli->out);
-    }
-    return rv;
-}
-
-static int run_namespace_export(struct vxc_cli *cli)
-{
-    return vxc_run_export(cli, VXC_ENTRY_OF_NAMESPACE);
-}
-
-static int run_namespace_import(struct vxc_cli *cli)
-{
-    return vxc_run_import(cli, VXC_ENTRY_OF_NAMESPACE);
-}
-
-/* Each request examines a bounded number of objects, so other writes proceed in between. */
-static int prune_all(struct vxc_cli *cli, int64_t *destroyed)
-{
-    struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_PRUNE);
-    struct vxc_buffer cursor = {0};
-    struct vxc_reply reply;
-    int rv;
-
-    while ((rv = vxc_cli_call(cli, &request, &reply)) == 0) {
-        *destroyed += reply.number;
-        if (reply.next.data == NULL) {
-            break;
-        }
-        vxc_buffer_clear(&cursor);
-        if (vxc_buffer_append(&cursor, reply.next.data, reply.next.size) != 0) {
-            rv = vxc_cli_fail_code(cli, VXC_ENOMEM, vxc_strerror(VXC_ENOMEM));
-            break;
-        }
-        request.cursor = vxc_bytes(cursor.data, cursor.size);
-    }
-    vxc_buffer_free(&cursor);
-    return rv;
-}
-
-static int run_namespace_prune(struct vxc_cli *cli)
-{
-    int64_t destroyed = 0;
-    bool nowhere = false;
-    int rv = vxc_namespace_take_argument(cli);
-
-    rv = rv != 0 ? rv : vxc_namespace_require(cli, &nowhere);
-    if (rv != 0 || nowhere) {
-        return rv != 0 ? rv : VXC_EXIT_FALSE;
-    }
-    rv = prune_all(cli, &destroyed);
-    if (rv == 0) {
-        vxc_cli_show_number(cli, "destroyed", destroyed);
-    } else if (destroyed > 0) {
-        vxc_cli_say(cli, "at least %lld objects were destroyed; repeat the command for the rest",
-                    (long long)destroyed);
-    }
-    return rv;
-}
-
-/* The request is sent from the default namespace, because a hello would create the named one. As a
- * command with a function, it also makes a shell close the connections that it keeps (keep.h). */
-static int run_namespace_remove(struct vxc_cli *cli)
-{
-    struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_REMOVE);
-    struct vxc_reply reply;
-    int rv;
-
-    if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
-        vxc_cli_say(cli, "--namespace is ignored: the argument names the namespace to remove");
-    }
-    request.name = vxc_text(cli->argv[0]);
-    if (request.name.size == 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "the default namespace cannot be removed; destroy its objects instead");
-    }
-    rv = vxc_cli_call(cli, &request, &reply);
-    if (rv != 0) {
-        return rv;
-    }
-    if (!reply.found) {
-        return vxc_cli_fail(cli, VXC_EXIT_FALSE, "no such namespace (see vxc namespace list)");
-    }
-    vxc_cli_show_done(cli, &reply);
-    return VXC_EXIT_DONE;
-}
-
-const struct vxc_cli_command vxc_namespace_commands[] = {
-    {.name = "list",
-     .arguments = "",
-     .help = "list the namespaces",
-     .details = "The default namespace has an empty name.",
-     .example = "vxc namespace list",
-     .options = VXC_OPTION_BIT(LIMIT),
-     .only_reads = true,
-     .run = run_namespace_list},
-    {.name = "export",
-     .arguments = "NAMESPACE",
-     .help = "print all data as JSON lines",
-     .details = "Exports the maps, sets, multimaps and counters of a namespace, but not its locks, "
-                "sessions or registrations. '' is the default namespace.",
-     .example = "vxc namespace export shop >shop.jsonl\n"
-                "vxc namespace export shop --snapshot backup.snap",
-     .args_min = 1,
-     .args_max = 1,
-     .options = VXC_OPTION_BIT(SNAPSHOT),
-     .only_reads = true,
-     .run = run_namespace_export},
-    {.name = "import",
-     .arguments = "NAMESPACE FILE|-",
-     .help = "write data from namespace export",
-     .details = "Exits 6 if the input is truncated.\n" VXC_IMPORT_DETAILS,
-     .example = "vxc namespace import shop shop.jsonl --replace --yes\n"
-                "vxc namespace export shop | vxc namespace import staging -",
-     .option_help = VXC_OPTION_HELP(
-         {VXC_OPTION_PIPELINE, VXC_IMPORT_PIPELINE_HELP},
-         {VXC_OPTION_REPLACE, "first destroy all maps, sets, multimaps and counters in the "
-                              "namespace; asks for confirmation, so piped input needs --yes"}),
-     .args_min = 2,
-     .args_max = 2,
-     .options = VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE),
-     .run = run_namespace_import},
-    {.name = "prune",
-     .arguments = "NAMESPACE",
-     .help = "destroy the empty maps, sets and multimaps",
-     .details = "Prints their number. Each object is checked and destroyed atomically, so "
-                "concurrent writes are never lost. Counters are kept. '' is the default "
-                "namespace.\n"
-                "Needs the admin permission. Exits 1 if the namespace does not exist.",
-     .example = "vxc namespace prune shop",
-     .args_min = 1,
-     .args_max = 1,
-     .run = run_namespace_prune},
-    {.name = "remove",
-     .arguments = "NAMESPACE",
-     .help = "remove a namespace with all its data",
-     .details = "Also removes its limit. Grants remain, so a client with write permission creates "
-                "the namespace again when it connects.\n"
-                "Exits 1 if the namespace does not exist, and 4 while it has a session or a "
-                "connection to the primary.",
-     .example = "vxc namespace remove staging --yes",
-     .args_min = 1,
-     .args_max = 1,
-     .destructive = true,
-     .run = run_namespace_remove},
-    {0},
-};
-
-/* ---- registrations ---- */
-
-static void on_registration(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    struct vxc_registration_record r;
-
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    if (vxc_registration_record_read(second, &r) == VXC_OK) {
-        vxc_out_u64(&cli->out, r.seq);
-        vxc_out_bytes(&cli->out, vxc_slice_of(r.data));
-    } else {
-        vxc_out_null(&cli->out);
-        vxc_out_bytes(&cli->out, vxc_slice_of(second));
-    }
-    vxc_out_end_row(&cli->out);
-}
-
-static int run_registration_get(struct vxc_cli *cli)
-{
-    static const char *const columns[] = {"node", "seq", "data", NULL};
-    struct vxc_request request = vxc_request(VXC_CALL_REGISTRATION_GET);
-    request.name = vxc_text(cli->argv[0]);
-    vxc_out_begin(&cli->out, columns);
-    cli->out.cuts_text = true;
-    const int rv = vxc_cli_pages(cli, &request, on_registration);
-    if (rv != 0) {
-        return rv;
-    }
-    if (cli->out.rows == 0) {
-        return VXC_EXIT_FALSE;
-    }
-    vxc_out_end(&cli->out);
-    return VXC_EXIT_DONE;
-}
-
-/* The second of a row is the address's whole list of pairs (node, record): their count comes
- * first. */
-static uint32_t count_of(struct vxc_bytes list)
-{
-    return list.size >= 4 ? vxc_load_u32(list.data) : 0;
-}
-
-static void on_address(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_u64(&cli->out, count_of(second));
-    vxc_out_end_row(&cli->out);
-}
-
-static int run_registration_list(struct vxc_cli *cli)
-{
-    static const char *const columns[] = {"address", "registrations", NULL};
-    struct vxc_request request = vxc_request(VXC_CALL_REGISTRATION_LIST);
-    vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_address);
-    if (rv == 0 || cli->out.rows > 0) {
-        vxc_out_end(&cli->out);
-    }
-    return rv;
-}
-
-const struct vxc_cli_command vxc_registration_commands[] = {
-    {.name = "list",
-     .arguments = "",
-     .help = "list the registered addresses",
-     .details = "Prints each event bus address with its number of registrations.",
-     .example = "vxc registration list",
-     .options = VXC_OPTION_BIT(LIMIT),
-     .only_reads = true,
-     .run = run_registration_list},
-    {.name = "get",
-     .arguments = "ADDRESS",
-     .help = "list the registrations of an address",
-     .details = "Exits 1 if the address has no registrations.",
-     .example = "vxc registration get orders.created",
-     .args_min = 1,
-     .args_max = 1,
-     .options = VXC_OPTION_BIT(LIMIT),
-     .only_reads = true,
-     .run = run_registration_get},
+     .run = run_session_expire,
+     .preview = preview_expiry},
     {0},
 };

@@ -1,10 +1,12 @@
 #include "base/error.h"
+#include "base/order.h"
 
 #include "client/payload.h"
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/lock/lock_wait.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/view/view.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -13,106 +15,167 @@
 
 /* ---- list, info ---- */
 
-static void put_lock(struct vxc_cli *cli, struct vxc_bytes name, const struct vxc_lock_record *l)
+/* Pipes get the released columns, and JSON also the age and the process. */
+#define LOCK_COLUMNS  "name", "held", "session", "owner", "token", "waiting"
+#define EXTRA_COLUMNS "held_ms", "program", "host", "pid"
+
+static uint64_t age_of(uint64_t since_ms, uint64_t now_ms)
 {
-    vxc_out_bytes(&cli->out, vxc_slice_of(name));
-    vxc_out_bool(&cli->out, l->held);
+    return now_ms - vxc_min_u64(since_ms, now_ms);
+}
+
+/* The cluster time, if the output needs it. */
+static int read_time(struct vxc_cli *cli, uint64_t *now_ms)
+{
+    *now_ms = 0;
+    return vxc_out_is_json(&cli->out) ? vxc_cli_status_number(cli, "cluster_time_ms", now_ms) : 0;
+}
+
+static void put_lock(struct vxc_out *out, struct vxc_bytes name, const struct vxc_msg_lock_info *l)
+{
+    vxc_out_bytes(out, vxc_slice_of(name));
+    vxc_out_bool(out, l->held);
     if (l->held) {
-        vxc_out_u64(&cli->out, l->session);
-        vxc_out_bytes(&cli->out, vxc_slice_of(l->owner));
-        vxc_out_u64(&cli->out, l->token);
+        vxc_out_u64(out, l->session);
+        vxc_out_bytes(out, l->owner);
+        vxc_out_u64(out, l->token);
     } else {
-        vxc_out_null(&cli->out);
-        vxc_out_null(&cli->out);
-        vxc_out_null(&cli->out);
+        vxc_out_null(out);
+        vxc_out_null(out);
+        vxc_out_null(out);
     }
-    vxc_out_u64(&cli->out, l->waiting);
+    vxc_out_u64(out, l->waiting);
 }
 
-static void on_lock(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
+static void end_lock(struct vxc_out *out, const struct vxc_msg_lock_info *l, uint64_t now_ms)
 {
-    struct vxc_lock_record l;
+    if (vxc_out_is_json(out) && l->held) {
+        vxc_out_u64(out, age_of(l->since_ms, now_ms));
+        vxc_out_bytes(out, l->program);
+        vxc_out_bytes(out, l->host);
+        vxc_out_u64(out, l->pid);
+    }
+    while (out->columns[out->column] != NULL) {
+        vxc_out_null(out);
+    }
+    vxc_out_end_row(out);
+}
 
-    if (vxc_lock_record_read(second, &l) != VXC_OK) {
+static bool on_lock(struct vxc_cli *cli, void *now_ms, struct vxc_bytes first,
+                    struct vxc_bytes second)
+{
+    struct vxc_message m;
+
+    if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(second), &m) != VXC_OK) {
         vxc_cli_say(cli, "skipped a lock record that this version cannot read");
-        return;
+        return false;
     }
-    put_lock(cli, first, &l);
-    vxc_out_end_row(&cli->out);
+    put_lock(&cli->out, first, &m.lock_info);
+    end_lock(&cli->out, &m.lock_info, *(const uint64_t *)now_ms);
+    return true;
 }
 
-static int run_list(struct vxc_cli *cli)
+static int list_rows(struct vxc_cli *cli)
 {
-    static const char *const columns[] = {"name",  "held",    "session", "owner",
-                                          "token", "waiting", NULL};
+    static const char *const columns[] = {LOCK_COLUMNS, NULL};
+    static const char *const json_columns[] = {LOCK_COLUMNS, EXTRA_COLUMNS, NULL};
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_LIST);
+    uint64_t now_ms;
+    int rv = read_time(cli, &now_ms);
 
-    vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_lock);
+    vxc_out_begin(&cli->out, vxc_out_is_json(&cli->out) ? json_columns : columns);
+    rv = rv != 0 ? rv : vxc_cli_select_rows(cli, &request, &now_ms, on_lock);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
     return rv;
 }
 
-/* The queue as a JSON list, first in line first. */
-static int queue_json(struct vxc_rows waiters, struct vxc_buffer *out)
+static int run_list(struct vxc_cli *cli)
 {
-    struct vxc_bytes bytes, none;
-    bool comma = false;
-    int rv = vxc_buffer_put_u8(out, '[');
-
-    while (rv == VXC_OK && vxc_rows_next(&waiters, &bytes, &none)) {
-        struct vxc_waiter_record w;
-        char text[96];
-        if (vxc_waiter_record_read(bytes, &w) != VXC_OK) {
-            continue;
-        }
-        int size =
-            snprintf(text, sizeof text, "%s{\"session\":%" PRIu64 ",", comma ? "," : "", w.session);
-        rv = vxc_buffer_append(out, text, (size_t)size);
-        if (rv == VXC_OK) {
-            rv = vxc_text_json_member(out, "owner", vxc_slice_of(w.owner));
-        }
-        size = snprintf(text, sizeof text, ",\"wait_ms\":%" PRId64 "}", w.wait_ms);
-        if (rv == VXC_OK) {
-            rv = vxc_buffer_append(out, text, (size_t)size);
-        }
-        comma = true;
-    }
-    return rv == VXC_OK ? vxc_buffer_put_u8(out, ']') : rv;
+    return vxc_view_run(cli, vxc_view_locks, list_rows);
 }
 
-static int run_info(struct vxc_cli *cli)
+static int put_text(struct vxc_buffer *out, const char *text)
 {
-    static const char *const columns[] = {"name",  "held",    "session", "owner",
-                                          "token", "waiting", "queue",   NULL};
+    return vxc_buffer_append(out, text, strlen(text));
+}
+
+static int put_waiter(const struct vxc_msg_lock_waiter *w, bool has_extras, uint64_t now_ms,
+                      struct vxc_buffer *out)
+{
+    char text[96];
+
+    (void)snprintf(text, sizeof text, "{\"session\":%" PRIu64 ",", w->session);
+    int rv = put_text(out, text);
+
+    rv = rv != 0 ? rv : vxc_text_json_member(out, "owner", w->owner);
+    (void)snprintf(text, sizeof text, ",\"wait_ms\":%" PRId64, w->wait_ms);
+    rv = rv != 0 ? rv : put_text(out, text);
+    if (has_extras) {
+        (void)snprintf(text, sizeof text, ",\"waited_ms\":%" PRIu64 ",\"pid\":%" PRIu32 ",",
+                       age_of(w->since_ms, now_ms), w->pid);
+        rv = rv != 0 ? rv : put_text(out, text);
+        rv = rv != 0 ? rv : vxc_text_json_member(out, "program", w->program);
+        rv = rv != 0 ? rv : put_text(out, ",");
+        rv = rv != 0 ? rv : vxc_text_json_member(out, "host", w->host);
+    }
+    return rv != 0 ? rv : put_text(out, "}");
+}
+
+/* The queue as a JSON list, first in line first. */
+static int queue_json(struct vxc_list waiters, bool has_extras, uint64_t now_ms,
+                      struct vxc_buffer *out)
+{
+    struct vxc_slice record;
+    struct vxc_message m;
+    int rv = put_text(out, "[");
+
+    while (rv == VXC_OK && vxc_list_next_item(&waiters, &record)) {
+        rv = vxc_message_decode(VXC_KIND_LOCK_WAITER, record, &m);
+        rv = rv != 0 || out->size == 1 ? rv : put_text(out, ",");
+        rv = rv != 0 ? rv : put_waiter(&m.lock_waiter, has_extras, now_ms, out);
+    }
+    return rv != 0 ? rv : put_text(out, "]");
+}
+
+static int info_row(struct vxc_cli *cli)
+{
+    static const char *const columns[] = {LOCK_COLUMNS, "queue", NULL};
+    static const char *const json_columns[] = {LOCK_COLUMNS, "queue", EXTRA_COLUMNS, NULL};
+    const bool is_json = vxc_out_is_json(&cli->out);
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_GET);
     struct vxc_buffer queue = {0};
-    struct vxc_lock_record lock;
     struct vxc_reply reply;
-    int rv;
+    struct vxc_message m;
+    uint64_t now_ms;
+    int rv = read_time(cli, &now_ms);
 
     request.name = vxc_text(cli->argv[0]);
-    rv = vxc_cli_call(cli, &request, &reply);
+    rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
     }
     if (!reply.found) {
         return VXC_EXIT_FALSE;
     }
-    if (vxc_lock_record_read(reply.value, &lock) != VXC_OK ||
-        queue_json(lock.waiters, &queue) != VXC_OK) {
+    if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(reply.value), &m) != VXC_OK ||
+        queue_json(m.lock_info.waiters, is_json, now_ms, &queue) != VXC_OK) {
         vxc_buffer_free(&queue);
         return vxc_cli_fail_code(cli, VXC_EPROTO, "cannot decode the lock record in the response");
     }
-    vxc_out_begin_single(&cli->out, columns);
-    put_lock(cli, request.name, &lock);
+    vxc_out_begin_single(&cli->out, is_json ? json_columns : columns);
+    put_lock(&cli->out, request.name, &m.lock_info);
     vxc_out_json(&cli->out, vxc_buffer_slice(&queue));
-    vxc_out_end_row(&cli->out);
+    end_lock(&cli->out, &m.lock_info, now_ms);
     vxc_out_end(&cli->out);
     vxc_buffer_free(&queue);
     return VXC_EXIT_DONE;
+}
+
+static int run_info(struct vxc_cli *cli)
+{
+    return vxc_view_run(cli, vxc_view_lock, info_row);
 }
 
 /* ---- acquire, release: a lock that outlives the command ---- */
@@ -255,8 +318,11 @@ const struct vxc_cli_command vxc_lock_commands[] = {
      .run = vxc_run_lock_run},
     {.name = "list",
      .arguments = "",
-     .help = "list the locks in the namespace",
-     .details = "Prints the holder, fencing token and number of waiters of each lock.",
+     .help = "list the locks and singleton leaders",
+     .details = "Prints the holder, fencing token and number of waiters of each lock. A singleton "
+                "verticle runs on the holder of the lock with its name.\n"
+                "On a terminal, it shows the processes that hold and await each lock, and covers "
+                "all namespaces unless -n is given.",
      .example = "vxc lock list",
      .options = VXC_OPTION_BIT(LIMIT),
      .only_reads = true,
@@ -264,8 +330,10 @@ const struct vxc_cli_command vxc_lock_commands[] = {
     {.name = "info",
      .arguments = "LOCK",
      .help = "print a lock's holder and wait queue",
-     .details = "Exits 1 if the lock does not exist. A lock exists only while it is held or has "
-                "waiters, unless a client created it explicitly.",
+     .details =
+         "Exits 1 if the lock does not exist. A lock exists only while it is held or has "
+         "waiters, unless a client created it explicitly.\n"
+         "In JSON, held_ms and waited_ms are the times so far, and wait_ms is a waiter's timeout.",
      .example = "vxc lock info deploy",
      .args_min = 1,
      .args_max = 1,

@@ -53,11 +53,6 @@ static void keep(int rv)
     }
 }
 
-static bool is_json(const struct vxc_out *out)
-{
-    return out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL;
-}
-
 /* ---- tables ---- */
 
 /* The cells of a table follow each other in out->cells, row by row, each ending with a NUL. */
@@ -211,12 +206,12 @@ static void begin_field(struct vxc_out *out)
     vxc_check(out->columns[out->column] != NULL);
     if (out->column == 0) {
         vxc_buffer_clear(&out->line);
-        if (is_json(out)) {
+        if (vxc_out_is_json(out)) {
             keep(vxc_buffer_put_u8(&out->line, '{'));
         } else if (out->mode == VXC_OUT_TABLE && out->table_rows == 0) {
             put_headings(out);
         }
-    } else if (is_json(out)) {
+    } else if (vxc_out_is_json(out)) {
         keep(vxc_buffer_put_u8(&out->line, ','));
     } else if (out->mode == VXC_OUT_RAW) {
         keep(vxc_buffer_put_u8(&out->line, '\t'));
@@ -235,7 +230,7 @@ static void put_literal(struct vxc_out *out, const char *text)
     if (out->mode == VXC_OUT_TABLE) {
         put_cell(out, text);
     } else {
-        if (is_json(out)) {
+        if (vxc_out_is_json(out)) {
             keep(vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
             keep(vxc_buffer_put_u8(&out->line, ':'));
         }
@@ -247,7 +242,7 @@ static void put_literal(struct vxc_out *out, const char *text)
 void vxc_out_bytes(struct vxc_out *out, struct vxc_slice bytes)
 {
     begin_field(out);
-    if (is_json(out)) {
+    if (vxc_out_is_json(out)) {
         keep(vxc_text_json_member(&out->line, out->columns[out->column], bytes));
     } else if (out->mode == VXC_OUT_RAW) {
         keep(vxc_buffer_append(&out->line, bytes.data, bytes.size));
@@ -282,18 +277,18 @@ void vxc_out_i64(struct vxc_out *out, int64_t number)
 
 void vxc_out_bool(struct vxc_out *out, bool truth)
 {
-    put_literal(out, is_json(out) ? (truth ? "true" : "false") : (truth ? "yes" : "no"));
+    put_literal(out, vxc_out_is_json(out) ? (truth ? "true" : "false") : (truth ? "yes" : "no"));
 }
 
 void vxc_out_null(struct vxc_out *out)
 {
-    put_literal(out, is_json(out) ? "null" : "");
+    put_literal(out, vxc_out_is_json(out) ? "null" : "");
 }
 
 void vxc_out_json(struct vxc_out *out, struct vxc_slice json)
 {
     begin_field(out);
-    if (is_json(out)) {
+    if (vxc_out_is_json(out)) {
         keep(vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
         keep(vxc_buffer_put_u8(&out->line, ':'));
     }
@@ -319,7 +314,7 @@ void vxc_out_end_row(struct vxc_out *out)
             print_table(out);
         }
     } else {
-        if (is_json(out)) {
+        if (vxc_out_is_json(out)) {
             keep(vxc_buffer_put_u8(&out->line, '}'));
         }
         if (out->mode == VXC_OUT_JSON && !out->single) {

@@ -22,7 +22,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define VXC_OUT_COLUMNS_MAX 16u
+#define VXC_OUT_COLUMNS_MAX 20u
 #define VXC_OUT_TABLE_ROWS  1000u /* rows aligned together */
 
 enum vxc_out_mode { VXC_OUT_AUTO, VXC_OUT_TABLE, VXC_OUT_JSON, VXC_OUT_JSONL, VXC_OUT_RAW };
@@ -53,6 +53,18 @@ int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode);
 
 /* AUTO becomes a table on a terminal, raw elsewhere. */
 void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool color);
+
+/* Whether a person reads a table. Only then may its columns differ from the released ones. */
+static inline bool vxc_out_is_interactive(const struct vxc_out *out)
+{
+    return out->terminal && out->mode == VXC_OUT_TABLE;
+}
+
+/* JSON output may gain fields, but piped rows may not. */
+static inline bool vxc_out_is_json(const struct vxc_out *out)
+{
+    return out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL;
+}
 
 void vxc_out_begin(struct vxc_out *out, const char *const *columns);
 /* The same for what is one thing: json prints an object, not a list of one. */

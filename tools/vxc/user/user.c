@@ -17,7 +17,8 @@
 static int report_generic_client(struct vxc_cli *cli, int status)
 {
     uint64_t format = 0;
-    const int rv = status == VXC_EXIT_DONE ? vxc_cli_state_format(cli, &format) : 0;
+    const int rv =
+        status == VXC_EXIT_DONE ? vxc_cli_status_number(cli, "state_format", &format) : 0;
 
     if (rv == 0 && format >= VXC_FORMAT_ACCESS) {
         vxc_cli_say(cli, "the certificate " GENERIC_CLIENT " is now denied and does not regain "

@@ -333,7 +333,7 @@ static int check_edit(struct change *c)
 {
     struct vxc_buffer missing = {0}, texts[2] = {{0}, {0}};
     uint64_t format = 0;
-    int rv = vxc_cli_state_format(c->cli, &format);
+    int rv = vxc_cli_status_number(c->cli, "state_format", &format);
 
     if (rv == 0 && format < VXC_FORMAT_ACCESS) { /* an earlier release ignores the guard */
         return vxc_cli_fail(
