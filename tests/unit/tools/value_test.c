@@ -44,7 +44,7 @@ static bool vector_holds(const struct vxc_slice *fields, struct vxc_buffer *out)
                                   : vxc_slice_equal(vxc_buffer_slice(out), fields[3]);
     }
     const struct vxc_value value = vxc_value_parse(fields[1]);
-    const bool invalid = is(fields[2], "untagged") || is(fields[2], "former web session id") ||
+    const bool invalid = is(fields[2], "untagged") ||
                          vxc_slice_has_prefix(fields[2], vxc_slice_of_string("malformed"));
     char type[VXC_VALUE_TYPE_SIZE];
 
