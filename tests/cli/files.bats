@@ -94,6 +94,9 @@ JSON
     prints http://x
     exits 0 vxc map size consul
     prints 2
+    eval "$(grep -A 1 '^jq .*@base64d' "$docs")"
+    exits 0 vxc map entries config
+    prints $'s:app/url\ts:http://x\ns:empty\ts:'
     exits 2 vxc map import advised etcd.json
     says etcdctl
     follow_the_advice

@@ -2,7 +2,7 @@
 vxc_layer(cli
     SOURCES
         cert.c cli.c counter.c credentials.c dump.c explain.c export.c help.c installed.c keep.c
-        limit.c map.c member.c member_add.c member_stop.c members.c multimap.c namespace.c
+        limit.c listing.c map.c member.c member_add.c member_stop.c members.c multimap.c namespace.c
         node.c offline.c parse.c pending_writes.c replace.c session.c set.c simple.c source.c
         state_view.c transfer.c txn.c wait.c watch.c
         namespace_commands.c registration.c
@@ -15,7 +15,7 @@ vxc_layer(cli
         doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
         doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c
         doctor/doctor_memory.c doctor/doctor_place.c
-        import/capacity.c import/input.c import/permission.c import/size_table.c
+        import/capacity.c import/input.c import/permission.c import/size_table.c import/suspects.c
         kubernetes/https.c kubernetes/provision.c kubernetes/secrets.c
         load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
@@ -33,6 +33,7 @@ vxc_layer(cli
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c
+        typed/guard.c typed/show.c typed/typed.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
         view/applications.c view/empty.c view/locks.c view/namespaces.c view/view.c
     LINK vxc_inspect vxc_client vxc_node vxc_tls

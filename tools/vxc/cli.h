@@ -62,6 +62,12 @@ enum vxc_exit {
     X(MAX_STALENESS, "max-staleness", 0, "TIME", true,                                             \
       "read from the connected node if it lags by at most TIME, otherwise from the primary")       \
     X(TTL, "ttl", 0, "TIME", false, "expire the entry after TIME, such as 500ms, 2s or 1h")        \
+    X(KEEP_TTL, "keep-ttl", 0, NULL, false,                                                        \
+      "keep the expiry time of the entry; default: remove it")                                     \
+    X(TYPE, "type", 0, "TYPE", false,                                                              \
+      "encode arguments and decode results as Vert.x does. TYPE is auto (the existing type), "     \
+      "String, Long, Integer, Double, Boolean, JsonObject and so on, or KEYTYPE,VALUETYPE")        \
+    X(PREFIX, "prefix", 0, "TEXT", false, "print only the keys or names that start with TEXT")     \
     X(FILE, "file", 0, "FILE", false, "read the value from FILE")                                  \
     X(OLD, "old", 0, NULL, false, "print the previous value")                                      \
     X(NAME64, "name64", 0, NULL, false, "the name of the object is base64-encoded")                \
@@ -360,6 +366,8 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
 /* ---- the commands of one request (simple.c) ---- */
 
 int vxc_cli_run_simple(struct vxc_cli *cli);
+/* Prints the rows of a listing (listing.c), or none without a request if `nowhere` is set. */
+int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool nowhere);
 /* Prints the result of a write: nothing, or as JSON the index at which it took effect. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
 /* Prints one number, which JSON output calls `name`. */

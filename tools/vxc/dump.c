@@ -5,6 +5,7 @@
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/terminal.h"
+#include "tools/vxc/typed/show.h"
 
 #include <string.h>
 
@@ -18,9 +19,17 @@ struct vxc_dump_filter {
 void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
 {
     if (cli->out.mode == VXC_OUT_TABLE) {
+        struct vxc_slice row = vxc_slice(second.data, second.size);
+        struct vxc_buffer decoded = {0};
+
+        if (cli->out.terminal) {
+            vxc_show_dump_row(&decoded, row);
+            row = vxc_buffer_slice(&decoded);
+        }
         vxc_out_bytes(&cli->out, vxc_slice(first.data, first.size));
-        vxc_out_json(&cli->out, vxc_slice(second.data, second.size));
+        vxc_out_json(&cli->out, row);
         vxc_out_end_row(&cli->out);
+        vxc_buffer_free(&decoded);
         return;
     }
     if (cli->out.mode == VXC_OUT_JSON) {

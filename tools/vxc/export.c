@@ -4,12 +4,14 @@
 #include "tools/vxc/source.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/transfer.h"
+#include "tools/vxc/typed/show.h"
 
 #include "client/payload.h"
 
 struct exporter {
     struct vxc_cli *cli;
     struct vxc_source source;
+    struct vxc_typed typed;
     enum vxc_entry_of of;
     bool of_namespace;
     struct vxc_slice name; /* of the map, set or multimap */
@@ -37,7 +39,8 @@ static int on_entry(void *data, const struct vxc_source_row *row)
                                     .key = row->key,
                                     .value = row->value,
                                     .ttl_ms = row->ttl_ms,
-                                    .number = row->number};
+                                    .number = row->number,
+                                    .put_decoded = e->typed.encodes ? vxc_show_members : NULL};
 
     return print_line(e, vxc_entry_line_write(&e->line, &entry));
 }
@@ -96,6 +99,7 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
     struct vxc_bytes name = {0};
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
 
+    rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* it makes no lookup */
     if (rv == 0 && e.of_namespace) {
         rv = enter_namespace(cli);
     } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {

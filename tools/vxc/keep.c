@@ -57,6 +57,7 @@ static void give_up(struct vxc_kept *place)
 {
     vxc_client_free(place->client);
     free(place->made_for);
+    vxc_buffer_free(&place->checked);
     *place = (struct vxc_kept){.client = NULL};
 }
 

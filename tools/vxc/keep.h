@@ -6,6 +6,7 @@
 #ifndef VXC_TOOLS_KEEP_H
 #define VXC_TOOLS_KEEP_H
 
+#include "base/bytes.h"
 #include "vxc/client.h"
 
 #include <stdbool.h>
@@ -18,6 +19,7 @@ struct vxc_kept {
     struct vxc_client *client; /* NULL = this place is free */
     char *made_for;            /* what the client was told; owned */
     struct vxc_cli *user;      /* the command that uses it now */
+    struct vxc_buffer checked; /* the collections that typed/guard.c has sampled; owned */
     bool broken;               /* the next command had better not wait for it */
 };
 
@@ -25,6 +27,7 @@ struct vxc_keep {
     struct vxc_kept places[VXC_KEPT_MAX];
     size_t next; /* to be given up when all are taken */
     bool spent;
+    bool is_typed;       /* a person enters the commands, not a script */
     int inherited_count; /* options with values at the start of each command that are the shell's */
 };
 

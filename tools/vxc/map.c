@@ -7,33 +7,45 @@
 #define TTL      VXC_OPTION_BIT(TTL)
 #define OLD      VXC_OPTION_BIT(OLD)
 #define LIMIT    VXC_OPTION_BIT(LIMIT)
+#define TYPE     VXC_OPTION_BIT(TYPE)
+#define PREFIX   VXC_OPTION_BIT(PREFIX)
+#define KEEP_TTL VXC_OPTION_BIT(KEEP_TTL)
 
 const struct vxc_cli_command vxc_map_commands[] = {
     {.name = "get",
      .arguments = "MAP KEY",
      .help = "print the value of a key",
-     .details = "Exits 1 if the key does not exist.",
+     .details =
+         "Exits 1 if the key does not exist. On a terminal, the command also finds the "
+         "tagged key of a Vert.x application, such as s:color, decodes the value, and reports its "
+         "type and remaining TTL. With --type, so does JSON output.",
      .example = "vxc map get config color\n"
+                "vxc map get config color --type auto -o json\n"
                 "vxc map get config color --file color.txt",
-     .option_help =
-         VXC_OPTION_HELP({VXC_OPTION_FILE,
-                          "write the exact bytes of the value to FILE instead of standard output"}),
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_FILE,
+          "write the exact bytes of the value to FILE instead of standard output; with "
+          "--type, without their tag"}),
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | KEY64 | FILE_TOO,
+     .options = NAME64 | KEY64 | FILE_TOO | TYPE,
      .operation = VXC_CALL_MAP_GET,
      .fields = "nk",
      .show = VXC_SHOW_VALUE},
     {.name = "put",
      .arguments = "MAP KEY VALUE|-",
      .help = "set the value of a key",
-     .details = "Creates the map if it does not exist. A VALUE of - is read from standard input.",
+     .details = "Creates the map if it does not exist. A VALUE of - is read from standard input.\n"
+                "In a map of a Vert.x application, use --type auto or type tags, such as s:color. "
+                "On a terminal, a write that the application could not read exits 7 unless --yes "
+                "is given.",
      .example = "vxc map put config color green\n"
+                "vxc map put orders 17 '{\"item\":\"tea\"}' --type auto --keep-ttl\n"
                 "vxc map put config maintenance on --ttl 30m\n"
                 "vxc map put config logo --file logo.png",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD,
+     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_PUT,
      .fields = "nkv",
      .show = VXC_SHOW_OLD},
@@ -44,7 +56,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map remove config color",
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | KEY64 | OLD,
+     .options = NAME64 | KEY64 | OLD | TYPE,
      .operation = VXC_CALL_MAP_REMOVE,
      .fields = "nk",
      .show = VXC_SHOW_REMOVED},
@@ -55,7 +67,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map contains config color",
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | KEY64,
+     .options = NAME64 | KEY64 | TYPE,
      .operation = VXC_CALL_MAP_CONTAINS,
      .fields = "nk",
      .show = VXC_SHOW_TRUTH},
@@ -66,7 +78,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map put-if-absent config owner ann",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL,
+     .options = NAME64 | BOTH64 | FILE_TOO | TTL | TYPE,
      .operation = VXC_CALL_MAP_PUT_IF_ABSENT,
      .fields = "nkv",
      .show = VXC_SHOW_ABSENT},
@@ -78,7 +90,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .option_help = VXC_OPTION_HELP({VXC_OPTION_VALUE64, "EXPECTED is base64-encoded"}),
      .args_min = 3,
      .args_max = 3,
-     .options = NAME64 | BOTH64,
+     .options = NAME64 | BOTH64 | TYPE,
      .operation = VXC_CALL_MAP_REMOVE_IF,
      .fields = "nkx",
      .show = VXC_SHOW_HELD},
@@ -89,7 +101,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map replace config color green --old",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD,
+     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_REPLACE,
      .fields = "nkv",
      .show = VXC_SHOW_REMOVED},
@@ -101,7 +113,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .option_help = VXC_OPTION_HELP({VXC_OPTION_VALUE64, "EXPECTED and VALUE are base64-encoded"}),
      .args_min = 3,
      .args_max = 4,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL,
+     .options = NAME64 | BOTH64 | FILE_TOO | TTL | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_REPLACE_IF,
      .fields = "nkxv",
      .show = VXC_SHOW_HELD},
@@ -118,10 +130,10 @@ const struct vxc_cli_command vxc_map_commands[] = {
     {.name = "keys",
      .arguments = "MAP",
      .help = "list the keys in order",
-     .example = "vxc map keys config --limit 10",
+     .example = "vxc map keys config --prefix col --limit 10",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT,
+     .options = NAME64 | LIMIT | TYPE | PREFIX,
      .operation = VXC_CALL_MAP_SCAN,
      .fields = "n",
      .show = VXC_SHOW_KEYS},
@@ -131,7 +143,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map values config",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT,
+     .options = NAME64 | LIMIT | TYPE | PREFIX,
      .operation = VXC_CALL_MAP_SCAN,
      .fields = "n",
      .show = VXC_SHOW_VALUES},
@@ -141,7 +153,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map entries config -o json",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT,
+     .options = NAME64 | LIMIT | TYPE | PREFIX,
      .operation = VXC_CALL_MAP_SCAN,
      .fields = "n",
      .show = VXC_SHOW_ENTRIES},
@@ -150,7 +162,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .help = "list the maps in the namespace",
      .details = "Prints the name, number of entries and size in bytes of each map.",
      .example = "vxc map list",
-     .options = LIMIT,
+     .options = LIMIT | PREFIX,
      .operation = VXC_CALL_MAP_LIST,
      .fields = "",
      .show = VXC_SHOW_OBJECTS},
@@ -203,7 +215,8 @@ const struct vxc_cli_command vxc_map_commands[] = {
           "clear the map first; asks for confirmation, so piped input needs --yes"}),
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | VXC_OPTION_BIT(ACKED) | VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE),
+     .options =
+         NAME64 | VXC_OPTION_BIT(ACKED) | VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE) | TYPE,
      .run = vxc_run_map_import},
     {.name = "export",
      .arguments = "MAP",
@@ -215,7 +228,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
                 "vxc map export config --snapshot backup.snap",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT),
+     .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT) | TYPE | PREFIX,
      .only_reads = true,
      .run = vxc_run_map_export},
     {0},

@@ -4,6 +4,8 @@
 #define VALUE64  VXC_OPTION_BIT(VALUE64)
 #define FILE_TOO VXC_OPTION_BIT(FILE)
 #define LIMIT    VXC_OPTION_BIT(LIMIT)
+#define TYPE     VXC_OPTION_BIT(TYPE)
+#define PREFIX   VXC_OPTION_BIT(PREFIX)
 
 static int run_import(struct vxc_cli *cli)
 {
@@ -23,7 +25,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set add tags billing",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO,
+     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
      .operation = VXC_CALL_SET_ADD,
      .fields = "nv",
      .show = VXC_SHOW_DONE},
@@ -34,7 +36,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set remove tags urgent",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO,
+     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
      .operation = VXC_CALL_SET_REMOVE,
      .fields = "nv",
      .show = VXC_SHOW_DONE},
@@ -45,7 +47,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set contains tags urgent",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO,
+     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
      .operation = VXC_CALL_SET_CONTAINS,
      .fields = "nv",
      .show = VXC_SHOW_TRUTH},
@@ -65,7 +67,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set values tags",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT,
+     .options = NAME64 | LIMIT | TYPE | PREFIX,
      .operation = VXC_CALL_SET_SCAN,
      .fields = "n",
      .show = VXC_SHOW_MEMBERS},
@@ -74,7 +76,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .help = "list the sets in the namespace",
      .details = "Prints the name, number of values and size in bytes of each set.",
      .example = "vxc set list",
-     .options = LIMIT,
+     .options = LIMIT | PREFIX,
      .operation = VXC_CALL_SET_LIST,
      .fields = "",
      .show = VXC_SHOW_OBJECTS},
@@ -125,7 +127,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
           "clear the set first; asks for confirmation, so piped input needs --yes"}),
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE),
+     .options = NAME64 | VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE) | TYPE,
      .run = run_import},
     {.name = "export",
      .arguments = "SET",
@@ -134,7 +136,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set export tags >tags.jsonl",
      .args_min = 1,
      .args_max = 1,
-     .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT),
+     .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT) | TYPE | PREFIX,
      .only_reads = true,
      .run = run_export},
     {0},

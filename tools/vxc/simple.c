@@ -7,6 +7,8 @@
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/typed/guard.h"
+#include "tools/vxc/typed/show.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -57,7 +59,11 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     uint64_t ttl_ms;
     int rv = vxc_cli_time(cli, VXC_OPTION_TTL, 0, &ttl_ms);
 
-    request->ttl_ms = ttl_ms;
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_KEEP_TTL) && vxc_cli_has(cli, VXC_OPTION_TTL)) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--ttl conflicts with --keep-ttl: omit one of them");
+    }
+    request->ttl_ms = vxc_cli_has(cli, VXC_OPTION_KEEP_TTL) ? VXC_TTL_KEEP : ttl_ms;
     for (int i = 0; rv == 0 && i < cli->argc; i++) {
         rv = fill_field(cli, fields[i], cli->argv[i], request);
         value_given = value_given || fields[i] == 'v';
@@ -124,32 +130,36 @@ static void show_text(struct vxc_cli *cli, struct vxc_slice value)
     vxc_buffer_free(&text);
 }
 
-/* One bare thing: in a table it would be all frame and no picture. */
-static void show_bare(struct vxc_cli *cli, const char *name, struct vxc_bytes value)
-{
-    const char *const columns[] = {name, NULL};
-    const enum vxc_out_mode mode = cli->out.mode;
-
-    if (mode == VXC_OUT_TABLE) {
-        show_text(cli, vxc_slice_of(value));
-        return;
-    }
-    vxc_out_begin_single(&cli->out, columns);
-    vxc_out_bytes(&cli->out, vxc_slice_of(value));
-    vxc_out_end_row(&cli->out);
-    vxc_out_end(&cli->out);
-}
-
 static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
+    static const char *const columns[] = {"value", NULL};
+    const bool to_file =
+        vxc_cli_has(cli, VXC_OPTION_FILE) && strchr(cli->command->fields, 'v') == NULL;
+    const bool decodes =
+        vxc_cli_has(cli, VXC_OPTION_TYPE) || (vxc_out_is_interactive(&cli->out) && !to_file);
+    const struct vxc_slice stored = vxc_slice_of(reply->value);
+    struct vxc_buffer text = {0};
+    int rv = VXC_EXIT_DONE;
+
     if (!reply->found) {
         return VXC_EXIT_FALSE;
     }
-    if (vxc_cli_has(cli, VXC_OPTION_FILE) && strchr(cli->command->fields, 'v') == NULL) {
-        return write_file(cli, cli->value[VXC_OPTION_FILE], reply->value);
+    if (to_file) { /* with --type, the payload, which a write with --type accepts */
+        rv = write_file(cli, cli->value[VXC_OPTION_FILE],
+                        vxc_bytes_of(decodes ? vxc_value_parse(stored).payload : stored));
+    } else if (cli->out.mode == VXC_OUT_TABLE) { /* one value needs no heading */
+        if (decodes) {
+            vxc_show_text(&text, stored);
+        }
+        show_text(cli, decodes ? vxc_buffer_slice(&text) : stored);
+    } else {
+        vxc_out_begin_single(&cli->out, columns);
+        (decodes ? vxc_show_column : vxc_out_bytes)(&cli->out, stored);
+        vxc_out_end_row(&cli->out);
+        vxc_out_end(&cli->out);
     }
-    show_bare(cli, "value", reply->value);
-    return VXC_EXIT_DONE;
+    vxc_buffer_free(&text);
+    return rv;
 }
 
 void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number)
@@ -324,100 +334,161 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_
     return vxc_cli_select_rows(cli, request, &on_row, select_all);
 }
 
-static uint64_t word_at(struct vxc_bytes bytes, size_t at)
-{
-    return bytes.size >= at + 8 ? vxc_load_u64((const uint8_t *)bytes.data + at) : 0;
-}
+/* ---- the command ---- */
 
-static void on_key(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
+/* On a terminal, a read of a key that is absent continues with the tagged key that exists. */
+static bool retarget(struct vxc_typed *typed, struct vxc_request *request)
 {
-    (void)second;
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_end_row(&cli->out);
-}
+    struct vxc_request tagged = *request;
 
-static void on_value(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    (void)first;
-    vxc_out_bytes(&cli->out, vxc_slice_of(second));
-    vxc_out_end_row(&cli->out);
-}
-
-static void on_entry(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_bytes(&cli->out, vxc_slice_of(second));
-    vxc_out_end_row(&cli->out);
-}
-
-static void on_object(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_u64(&cli->out, word_at(second, 0));
-    vxc_out_u64(&cli->out, word_at(second, 8));
-    vxc_out_end_row(&cli->out);
-}
-
-static void on_counter(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
-{
-    vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_i64(&cli->out, (int64_t)word_at(second, 0));
-    vxc_out_end_row(&cli->out);
-}
-
-/* `nowhere`: nobody is asked, for there is nothing. */
-static int show_pages(struct vxc_cli *cli, struct vxc_request *request, bool nowhere)
-{
-    static const char *const keys[] = {"key", NULL};
-    static const char *const values[] = {"value", NULL};
-    static const char *const entries[] = {"key", "value", NULL};
-    static const char *const objects[] = {"name", "size", "bytes", NULL};
-    static const char *const counters[] = {"name", "value", NULL};
-    static const struct {
-        enum vxc_show show;
-        int what;
-        const char *const *columns;
-        void (*on_row)(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second);
-    } shapes[] = {{VXC_SHOW_KEYS, VXC_ROWS_KEYS, keys, on_key},
-                  {VXC_SHOW_VALUES, VXC_ROWS_VALUES, values, on_value},
-                  {VXC_SHOW_ENTRIES, VXC_ROWS_ENTRIES, entries, on_entry},
-                  {VXC_SHOW_MEMBERS, 0, values, on_key},
-                  {VXC_SHOW_OBJECTS, 0, objects, on_object},
-                  {VXC_SHOW_COUNTERS, 0, counters, on_counter}};
-    size_t i = 0;
-    int rv;
-
-    while (shapes[i].show != cli->command->show) {
-        i++;
+    if (typed->encodes || !vxc_out_is_interactive(&typed->cli->out) ||
+        !vxc_guard_is_interactive(typed->cli) || vxc_cli_has(typed->cli, VXC_OPTION_FILE) ||
+        !vxc_typed_resolve(typed, &tagged) || !typed->is_found ||
+        vxc_slice_equal(vxc_slice_of(tagged.key), vxc_slice_of(request->key))) {
+        return false;
     }
-    request->what = shapes[i].what;
-    vxc_out_begin(&cli->out, shapes[i].columns);
-    cli->out.cuts_text = shapes[i].show == VXC_SHOW_VALUES || shapes[i].show == VXC_SHOW_ENTRIES;
-    rv = nowhere ? 0 : vxc_cli_pages(cli, request, shapes[i].on_row);
-    if (rv == 0 || cli->out.rows > 0) { /* what was begun is closed */
-        vxc_out_end(&cli->out);
+    *request = tagged;
+    return true;
+}
+
+/* States what a table does not show: the key if it was looked up, the type and the TTL. */
+static void describe_entry(struct vxc_typed *typed, const struct vxc_request *request,
+                           bool names_key, struct vxc_bytes value)
+{
+    struct vxc_buffer text = {0};
+    char word[VXC_VALUE_TYPE_SIZE];
+    uint64_t ttl_ms;
+
+    if (names_key) {
+        vxc_buffer_format(&text, ", key ");
+        vxc_show_key(&text, vxc_slice_of(request->key), "--key64");
+    }
+    if (vxc_show_type(vxc_slice_of(value), word)[0] != '\0') {
+        vxc_buffer_format(&text, ", type %s", word);
+    }
+    if (request->operation == VXC_CALL_MAP_GET && vxc_typed_ttl(typed, request, &ttl_ms) &&
+        (ttl_ms != 0 || text.size > 0)) {
+        vxc_buffer_format(&text, ", %s%s", ttl_ms != 0 ? "expires in " : "no TTL",
+                          ttl_ms != 0 ? vxc_duration_text(ttl_ms, word) : "");
+    }
+    if (text.size > 0) {
+        vxc_cli_say(typed->cli, "%.*s", (int)text.size - 2, (const char *)text.data + 2);
+    }
+    vxc_buffer_free(&text);
+}
+
+/* `map get --type` in JSON: the same fields as a line of an export. */
+static void show_entry(struct vxc_typed *typed, const struct vxc_request *request,
+                       struct vxc_bytes value)
+{
+    uint64_t ttl_ms;
+    const bool has_ttl = vxc_typed_ttl(typed, request, &ttl_ms) && ttl_ms != 0;
+    const char *const columns[] = {"key", "value", has_ttl ? "ttl_ms" : NULL, NULL};
+    struct vxc_out *out = &typed->cli->out;
+
+    vxc_out_begin_single(out, columns);
+    vxc_show_column(out, vxc_slice_of(request->key));
+    vxc_show_column(out, vxc_slice_of(value));
+    if (has_ttl) {
+        vxc_out_u64(out, ttl_ms);
+    }
+    vxc_out_end_row(out);
+    vxc_out_end(out);
+}
+
+static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
+{
+    struct vxc_cli *cli = typed->cli;
+    struct vxc_reply reply;
+    int rv = vxc_cli_call(cli, request, &reply);
+    const bool is_retargeted = rv == 0 && !reply.found && retarget(typed, request);
+
+    rv = is_retargeted ? vxc_cli_call(cli, request, &reply) : rv;
+    if (rv != 0) {
+        return rv;
+    }
+    if (!reply.found) {
+        if (!vxc_out_is_interactive(&cli->out) || vxc_cli_has(cli, VXC_OPTION_FILE)) {
+            vxc_guard_explain_miss(typed, request);
+        }
+    } else if (vxc_cli_has(cli, VXC_OPTION_FILE)) {
+        return show_value(cli, &reply);
+    } else if (vxc_out_is_interactive(&cli->out)) {
+        describe_entry(typed, request, is_retargeted || typed->encodes, reply.value);
+    } else if (typed->encodes && vxc_out_is_json(&cli->out)) {
+        show_entry(typed, request, reply.value);
+        return VXC_EXIT_DONE;
+    }
+    return show_value(cli, &reply);
+}
+
+static int run_listing(struct vxc_typed *typed, struct vxc_request *request, bool nowhere)
+{
+    if (!nowhere && request->operation == VXC_CALL_MULTIMAP_GET && retarget(typed, request)) {
+        describe_entry(typed, request, true, vxc_bytes(NULL, 0));
+    }
+    return typed->status != 0 ? typed->status : vxc_cli_list(typed->cli, request, nowhere);
+}
+
+/* Whether the request found no entry to read or change. */
+static bool has_missed(const struct vxc_cli *cli, const struct vxc_reply *reply)
+{
+    switch (cli->command->show) {
+    case VXC_SHOW_OLD:
+    case VXC_SHOW_ABSENT:
+        return false;
+    case VXC_SHOW_NUMBER:
+        return reply->number == 0;
+    default:
+        return !reply->found;
+    }
+}
+
+static int run_request(struct vxc_typed *typed, struct vxc_request *request)
+{
+    struct vxc_cli *cli = typed->cli;
+    struct vxc_reply reply;
+    uint64_t lost_ttl_ms;
+    int rv = vxc_guard_command(typed, request, &lost_ttl_ms);
+
+    if (vxc_cli_has(cli, VXC_OPTION_OLD) || cli->command->show == VXC_SHOW_REMOVED ||
+        cli->command->show == VXC_SHOW_ABSENT) {
+        request->flags |= VXC_REQUEST_WANT_OLD; /* its presence is the answer */
+    }
+    rv = rv != 0 ? rv : vxc_cli_call(cli, request, &reply);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = show_reply(cli, &reply);
+    if (has_missed(cli, &reply)) {
+        vxc_guard_explain_miss(typed, request);
+    } else if (rv == VXC_EXIT_DONE) {
+        vxc_guard_written(typed, request, 1,
+                          request->expected.data != NULL ? request->expected : reply.value);
+        vxc_guard_report_ttl(typed, request, lost_ttl_ms, "--keep-ttl");
     }
     return rv;
 }
 
 static int run(struct vxc_cli *cli, bool nowhere)
 {
+    const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     struct vxc_request request = vxc_request(cli->command->operation);
-    struct vxc_reply reply = {.message = ""};
-    int rv = fill_request(cli, &request);
+    struct vxc_typed typed;
+    int rv =
+        vxc_typed_init(&typed, cli, strchr(fields, 'k') != NULL, strpbrk(fields, "vx") != NULL);
 
-    if (rv != 0) {
-        return rv;
+    typed.accepts_untagged = !vxc_typed_stores(request.operation);
+    rv = rv != 0 ? rv : fill_request(cli, &request);
+    rv = rv != 0 || nowhere ? rv : vxc_typed_encode(&typed, &request);
+    if (rv == 0) {
+        rv = cli->command->show >= VXC_SHOW_KEYS ? run_listing(&typed, &request, nowhere)
+             : nowhere ? show_reply(cli, &(struct vxc_reply){.message = ""})
+             : request.operation == VXC_CALL_MAP_GET ? run_map_get(&typed, &request)
+                                                     : run_request(&typed, &request);
     }
-    if (cli->command->show >= VXC_SHOW_KEYS) {
-        return show_pages(cli, &request, nowhere);
-    }
-    if (vxc_cli_has(cli, VXC_OPTION_OLD) || cli->command->show == VXC_SHOW_REMOVED ||
-        cli->command->show == VXC_SHOW_ABSENT) {
-        request.flags |= VXC_REQUEST_WANT_OLD; /* its presence is the answer */
-    }
-    rv = nowhere ? 0 : vxc_cli_call(cli, &request, &reply);
-    return rv != 0 ? rv : show_reply(cli, &reply);
+    vxc_typed_deinit(&typed);
+    return rv;
 }
 
 int vxc_cli_run_simple(struct vxc_cli *cli)

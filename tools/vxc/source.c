@@ -1,7 +1,9 @@
 #include "tools/vxc/source.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/order.h"
 #include "client/payload.h"
 #include "fsm/fsm.h"
 #include "storage/state/table.h"
@@ -36,6 +38,7 @@ struct walk {
     struct vxc_slice name;
     void *data;
     vxc_source_row_cb on_row;
+    struct vxc_buffer prefix;
     struct vxc_buffer cursor; /* empty: the first page, or after the last */
 };
 
@@ -118,6 +121,40 @@ int vxc_source_require(struct vxc_source *s, enum vxc_entry_of of, struct vxc_sl
     return rv == 0 && !result.found ? fail_missing(s, vxc_entry_type_name(of), name) : rv;
 }
 
+/* ---- prefixes ---- */
+
+void vxc_source_set_prefix(struct vxc_request *request, struct vxc_slice prefix)
+{
+    if (prefix.size > 0) {
+        request->flags |= VXC_REQUEST_PREFIX;
+        request->key = vxc_bytes(prefix.data, vxc_min_u64(prefix.size, VXC_KEY_SIZE_MAX));
+    }
+}
+
+bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *position,
+                            struct vxc_buffer *prefix)
+{
+    /* The tags of readable payloads, in key order. The first pass has no tag. */
+    static const char tags[] = " Babdfhijlsty";
+    const char *text = cli->value[VXC_OPTION_PREFIX] != NULL ? cli->value[VXC_OPTION_PREFIX] : "";
+    const bool is_decoded = of_keys && (cli->out.terminal || vxc_cli_has(cli, VXC_OPTION_TYPE));
+
+    while (*position < (is_decoded ? sizeof tags - 1 : 1)) {
+        const char tag[] = {tags[(*position)++], ':'};
+
+        vxc_buffer_clear(prefix);
+        if (vxc_buffer_append(prefix, tag, *position > 1 ? sizeof tag : 0) != VXC_OK ||
+            vxc_buffer_append(prefix, text, strlen(text)) != VXC_OK) {
+            vxc_fatal("out of memory while reading --prefix");
+        }
+        if (*position == 1 ||
+            !vxc_slice_has_prefix(vxc_buffer_slice(prefix), vxc_slice_of_string(text))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- rows ---- */
 
 /* A page has the cluster time at which an entry expires. The importing cluster has another clock,
@@ -127,6 +164,9 @@ static int pass_row(const struct walk *w, struct vxc_slice first, struct vxc_sli
     const struct vxc_source *s = w->source;
     struct vxc_source_row row = {.key = first, .value = second};
 
+    if (!vxc_slice_has_prefix(first, vxc_buffer_slice(&w->prefix))) {
+        return 0;
+    }
     if (w->of == VXC_ENTRY_OF_COUNTERS && second.size >= NUMBER_SIZE) {
         row.number = (int64_t)vxc_load_u64(second.data);
     } else if (w->of == VXC_ENTRY_OF_MAP && !w->is_list && s->has_expiry &&
@@ -162,7 +202,8 @@ static int read_snapshot_page(struct walk *w)
     struct vxc_command command = {.op = w->is_list ? kinds[w->of].list_op : kinds[w->of].scan_op,
                                   .a = w->is_list ? 0 : what[w->of],
                                   .name = w->name,
-                                  .key = vxc_buffer_slice(&w->cursor)};
+                                  .key = vxc_buffer_slice(&w->cursor),
+                                  .value = vxc_buffer_slice(&w->prefix)};
     struct vxc_slice first, second = {0};
     struct vxc_buffer page = {0}; /* a copy: the callback may make another query */
     struct vxc_result result;
@@ -243,6 +284,7 @@ static int read_cluster_page(struct walk *w)
         request.what =
             w->of == VXC_ENTRY_OF_MAP && s->has_expiry ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_ENTRIES;
     }
+    vxc_source_set_prefix(&request, vxc_buffer_slice(&w->prefix));
     request.cursor = vxc_bytes(w->cursor.data, w->cursor.size);
     rv = ask_page(s, &request, &reply);
     if (rv != 0) {
@@ -262,11 +304,15 @@ static int read_cluster_page(struct walk *w)
 
 static int walk(struct walk *w)
 {
-    int rv;
+    unsigned position = 0;
+    int rv = 0;
 
-    do {
-        rv = w->source->fsm != NULL ? read_snapshot_page(w) : read_cluster_page(w);
-    } while (rv == 0 && w->cursor.size > 0);
+    while (rv == 0 && vxc_source_next_prefix(w->source->cli, !w->is_list, &position, &w->prefix)) {
+        do {
+            rv = w->source->fsm != NULL ? read_snapshot_page(w) : read_cluster_page(w);
+        } while (rv == 0 && w->cursor.size > 0);
+    }
+    vxc_buffer_free(&w->prefix);
     vxc_buffer_free(&w->cursor);
     return rv == VXC_SOURCE_STOP ? 0 : rv;
 }

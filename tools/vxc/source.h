@@ -31,6 +31,14 @@ struct vxc_source_row {
 typedef int (*vxc_source_row_cb)(void *data, const struct vxc_source_row *row);
 enum { VXC_SOURCE_STOP = -1 };
 
+/* Limits a scan or list to the keys or names with a prefix. The caller must still filter the rows. */
+void vxc_source_set_prefix(struct vxc_request *request, struct vxc_slice prefix);
+/* Iterates over the stored prefixes that --prefix stands for, which do not overlap; without the
+ * option, over one that is empty. With --type or on a terminal, the prefix of keys (`of_keys`) also
+ * matches after a type tag. *position is 0 before the first call. False at the end. */
+bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *position,
+                            struct vxc_buffer *prefix);
+
 /* These return 0, or an exit status after a message. */
 
 /* Opens the namespace of the command line. Close the source also after a failure. */
@@ -38,7 +46,8 @@ int vxc_source_open(struct vxc_cli *cli, struct vxc_source *source);
 void vxc_source_close(struct vxc_source *source);
 /* Exit status 1 if a snapshot has no such map, set or multimap. */
 int vxc_source_require(struct vxc_source *source, enum vxc_entry_of of, struct vxc_slice name);
-/* The maps, sets, multimaps or counters of the namespace. The callback may use the source. */
+/* The maps, sets, multimaps or counters of the namespace. The callback may use the source. This
+ * function and the next obey --prefix. */
 int vxc_source_list(struct vxc_source *source, enum vxc_entry_of of, void *data,
                     vxc_source_row_cb on_row);
 /* The entries of a map, set or multimap, without those that have expired. */

@@ -25,6 +25,7 @@
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/transfer.h"
+#include "tools/vxc/typed/typed.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -61,6 +62,8 @@ struct import {
     struct vxc_cli *cli;
     struct vxc_import_input input;
     struct vxc_import_size size_at_most; /* of the validated lines */
+    struct vxc_typed typed;
+    struct vxc_buffer suspects; /* import/check.h */
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
@@ -329,6 +332,13 @@ static void submit_lines(struct import *import, struct vxc_entry_line *held, boo
                 return;
             }
             import->status = identify(import, held);
+            if (import->status == 0 && import->input.is_stream &&
+                vxc_import_note_suspect(&import->suspects, &import->input, held)) {
+                /* An earlier write may fail during the check. */
+                const int rv = vxc_import_check_suspects(&import->suspects, &import->input);
+
+                import->status = import->status != 0 ? import->status : rv;
+            }
         }
         if (import->status == 0 && is_ordered(held) && is_under_way(import)) {
             return; /* the later line of a key waits for the earlier one */
@@ -454,6 +464,7 @@ static int measure_line(void *data, const struct vxc_entry_line *line)
     struct import *import = data;
 
     vxc_import_size_add(&import->size_at_most, &import->input, line);
+    (void)vxc_import_note_suspect(&import->suspects, &import->input, line);
     return 0;
 }
 
@@ -464,6 +475,7 @@ static int check_and_write(struct import *import)
 
     if (!input->is_stream) {
         rv = vxc_import_check_permission(input);
+        rv = rv != 0 ? rv : vxc_import_check_suspects(&import->suspects, &import->input);
         rv = rv != 0 ? rv : vxc_import_check_capacity(input, import->size_at_most);
     }
     rv = rv != 0 ? rv : vxc_import_input_rewind(input);
@@ -508,12 +520,26 @@ static int catching_signals(struct import *import, int (*step)(struct import *im
     return rv;
 }
 
+/* Lines without a type get the one that the existing entries share. */
+static int sample_types(struct import *import)
+{
+    const struct vxc_import_input *input = &import->input;
+
+    if (import->typed.encodes && input->of != VXC_ENTRY_OF_NAMESPACE) {
+        const struct vxc_request write =
+            vxc_import_request_of(input, &(struct vxc_entry_line){.of = input->of});
+
+        (void)vxc_typed_sample(&import->typed, &write, NULL, 0);
+    }
+    return import->typed.status;
+}
+
 static int import_all(struct import *import)
 {
-    int rv;
+    int rv = sample_types(import);
 
     import->began_ms = vxc_clock_now_ms();
-    rv = catching_signals(import, validate);
+    rv = rv != 0 ? rv : catching_signals(import, validate);
     rv = rv != 0 ? rv : vxc_cli_session(import->cli, import_lease(import->cli));
     if (rv != 0) {
         return rv;
@@ -536,6 +562,8 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
     int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
                            &import.pipeline);
 
+    import.input.typed = &import.typed;
+    rv = rv != 0 ? rv : vxc_typed_init(&import.typed, cli, of != VXC_ENTRY_OF_SET, true);
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_REPLACE)) {
         rv = vxc_cli_confirm(cli);
     }
@@ -560,6 +588,8 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
     }
     vxc_buffer_free(&import.acked);
     vxc_buffer_free(&import.identity);
+    vxc_import_free_suspects(&import.suspects);
+    vxc_typed_deinit(&import.typed);
     vxc_import_input_close(&import.input);
     return rv;
 }

@@ -9,6 +9,7 @@
 #include "tools/vxc/cli.h"
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/typed/show.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -36,15 +37,16 @@ enum {
 static const struct {
     const char *name;
     int watched;
+    int contains; /* the operation that finds a key of a collection; 0 for the other kinds */
     int args_min, args_max; /* behind the kind */
 } kinds[] = {
-    {"map", VXC_WATCHED_MAP, 1, 2},
-    {"set", VXC_WATCHED_SET, 1, 2},
-    {"multimap", VXC_WATCHED_MULTIMAP, 1, 2},
-    {"counter", VXC_WATCHED_COUNTER, 1, 1},
-    {"lock", VXC_WATCHED_LOCK, 1, 1},
-    {"members", VXC_WATCHED_MEMBERS, 0, 0},
-    {"registrations", VXC_WATCHED_REGISTRATIONS, 0, 1},
+    {"map", VXC_WATCHED_MAP, VXC_CALL_MAP_CONTAINS, 1, 2},
+    {"set", VXC_WATCHED_SET, VXC_CALL_SET_CONTAINS, 1, 2},
+    {"multimap", VXC_WATCHED_MULTIMAP, VXC_CALL_MULTIMAP_CONTAINS_KEY, 1, 2},
+    {"counter", VXC_WATCHED_COUNTER, 0, 1, 1},
+    {"lock", VXC_WATCHED_LOCK, 0, 1, 1},
+    {"members", VXC_WATCHED_MEMBERS, 0, 0, 0},
+    {"registrations", VXC_WATCHED_REGISTRATIONS, 0, 0, 1},
 };
 
 #define KINDS_COUNT (sizeof kinds / sizeof kinds[0])
@@ -94,6 +96,19 @@ static void put_bytes(struct watcher *w, const char *name, struct vxc_bytes byte
     if (bytes.data != NULL) {
         put(w, ",");
         (void)vxc_text_json_member(&w->output, name, vxc_slice_of(bytes));
+    }
+}
+
+/* A key or value of a collection. A terminal gets extra fields for what it could not read. */
+static void put_stored(struct watcher *w, const char *name, struct vxc_bytes bytes)
+{
+    if (bytes.data != NULL &&
+        (vxc_cli_has(w->cli, VXC_OPTION_TYPE) ||
+         (vxc_out_is_interactive(&w->cli->out) && vxc_show_is_object(vxc_slice_of(bytes))))) {
+        put(w, ",");
+        vxc_show_members(&w->output, name, vxc_slice_of(bytes));
+    } else {
+        put_bytes(w, name, bytes);
     }
 }
 
@@ -152,8 +167,8 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
         break;
     default:
         put_bytes(w, "name", n->name);
-        put_bytes(w, "key", n->key);
-        put_bytes(w, "value", n->value);
+        put_stored(w, "key", n->key);
+        put_stored(w, "value", n->value);
         break;
     }
     put_number(w, "index", (int64_t)n->index);
@@ -264,8 +279,36 @@ static int find_kind(struct vxc_cli *cli, size_t *kind)
         meant != NULL ? "\"?" : "");
 }
 
-static int add_watch(struct vxc_cli *cli, size_t kind)
+/* With --type, or on a terminal in a collection of Vert.x, the watched key gets its type tag. */
+static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request *watch)
 {
+    struct vxc_request read = vxc_request(kinds[kind].contains);
+    struct vxc_bytes *key = read.operation == VXC_CALL_SET_CONTAINS ? &read.value : &read.key;
+    struct vxc_buffer shown = {0};
+    int rv = 0;
+
+    read.name = watch->name;
+    *key = watch->key;
+    typed->accepts_untagged = true;
+    typed->value_tag = typed->key_tag; /* the key of a set is its value */
+    if (typed->encodes) {
+        rv = vxc_typed_encode(typed, &read);
+    } else if (!vxc_out_is_interactive(&typed->cli->out) ||
+               !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
+               !vxc_typed_resolve(typed, &read)) {
+        return 0;
+    } else if (!vxc_slice_equal(vxc_slice_of(*key), vxc_slice_of(watch->key))) {
+        vxc_show_key(&shown, vxc_slice_of(*key), "--key64");
+        vxc_cli_say(typed->cli, "using the key %.*s", (int)shown.size, (const char *)shown.data);
+        vxc_buffer_free(&shown);
+    }
+    watch->key = *key;
+    return rv;
+}
+
+static int add_watch(struct vxc_typed *typed, size_t kind)
+{
+    struct vxc_cli *cli = typed->cli;
     struct vxc_request request = vxc_request(VXC_CALL_WATCH_ADD);
     struct vxc_reply reply;
     int rv = 0;
@@ -279,6 +322,7 @@ static int add_watch(struct vxc_cli *cli, size_t kind)
     if (rv == 0 && cli->argc > 2) {
         rv = vxc_cli_bytes(cli, cli->argv[2], vxc_cli_has(cli, VXC_OPTION_KEY64), false,
                            &request.key);
+        rv = rv != 0 ? rv : resolve_key(typed, kind, &request);
     }
     return rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
 }
@@ -331,8 +375,13 @@ static int run_watch(struct vxc_cli *cli)
     size_t kind;
     int signals = -1;
     bool is_new = false;
-    int rv = find_kind(cli, &kind);
+    struct vxc_typed typed;
+    int rv = vxc_typed_init(&typed, cli, cli->argc > 2, false);
 
+    rv = rv != 0 ? rv : find_kind(cli, &kind);
+    if (rv == 0 && typed.encodes && kinds[kind].contains == 0) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--type applies only to a map, set or multimap");
+    }
     if (rv == 0) {
         rv = vxc_cli_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, UINT64_MAX, &w.count_max);
     }
@@ -354,7 +403,7 @@ static int run_watch(struct vxc_cli *cli)
     if (rv == 0) {
         cli->data = &w;
         cli->on_notice = on_notice;
-        rv = add_watch(cli, kind);
+        rv = add_watch(&typed, kind);
     }
     if (rv == 0) {
         vxc_cli_say(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
@@ -362,6 +411,7 @@ static int run_watch(struct vxc_cli *cli)
         cli->on_notice = NULL;
         (void)vxc_client_session_close(cli->client); /* else its lease ends it */
     }
+    vxc_typed_deinit(&typed);
     vxc_buffer_free(&w.output);
     return rv;
 }
@@ -386,7 +436,7 @@ const struct vxc_cli_command vxc_watch_commands[] = {
      .args_min = 1,
      .args_max = 3,
      .options = VXC_OPTION_BIT(COUNT) | VXC_OPTION_BIT(LEASE) | VXC_OPTION_BIT(KEY64) |
-                VXC_OPTION_BIT(NAME64),
+                VXC_OPTION_BIT(NAME64) | VXC_OPTION_BIT(TYPE),
      .run = run_watch},
     {0},
 };

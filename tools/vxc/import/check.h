@@ -32,4 +32,14 @@ int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_siz
 /* Checks the write permission for every object that the import writes or removes. */
 int vxc_import_check_permission(struct vxc_import_input *input);
 
+/* ---- suspects.c ---- */
+
+/* A suspect is the first line of an object that is not validly tagged. `list` starts empty. Returns
+ * whether the line was added; this needs no connection. */
+bool vxc_import_note_suspect(struct vxc_buffer *list, const struct vxc_import_input *input,
+                             const struct vxc_entry_line *line);
+/* Samples the object of each suspect, and refuses or warns as typed/guard.h describes. */
+int vxc_import_check_suspects(const struct vxc_buffer *list, const struct vxc_import_input *input);
+void vxc_import_free_suspects(struct vxc_buffer *list);
+
 #endif

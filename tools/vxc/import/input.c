@@ -4,6 +4,7 @@
 #include "client/payload.h"
 #include "storage/disk/disk.h"
 #include "storage/image/unnamed.h"
+#include "tools/vxc/typed/show.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -73,7 +74,12 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
 {
     const struct vxc_buffer *b = &in->lines.buffer;
 
-    if (vxc_entry_line_read(in->of, text, line) == VXC_OK) {
+    if (in->typed->encodes &&
+        !vxc_show_encode_line(in->typed, in->of == VXC_ENTRY_OF_MAP, text, &in->encoded)) {
+        return fail_line(in, VXC_EXIT_USAGE, in->typed->problem);
+    }
+    if (vxc_entry_line_read(in->of, in->typed->encodes ? vxc_buffer_slice(&in->encoded) : text,
+                            line) == VXC_OK) {
         in->has_begun = true;
         in->has_ended = line->of == VXC_ENTRY_OF_NAMESPACE;
         return 0;
@@ -103,7 +109,7 @@ int vxc_import_input_next(struct vxc_import_input *in, struct vxc_entry_line *li
         return parse_line(in, text, line);
     }
     text = vxc_lines_partial(&in->lines);
-    if (text.size < PREVIEW_SIZE ||
+    if (text.size < PREVIEW_SIZE || in->typed->encodes || /* a value may then be any JSON */
         !vxc_entry_line_is_too_complex(vxc_slice(text.data, PREVIEW_SIZE))) {
         return 0;
     }
@@ -327,6 +333,7 @@ int vxc_import_input_open(struct vxc_import_input *in)
 void vxc_import_input_close(struct vxc_import_input *in)
 {
     free_lines(in);
+    vxc_buffer_free(&in->encoded);
     if (in->spool_fd >= 0) {
         (void)close(in->spool_fd); /* its contents are no longer needed */
     }

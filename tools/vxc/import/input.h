@@ -11,14 +11,16 @@
 #include "tools/vxc/text/entry_line.h"
 #include "tools/vxc/text/lines.h"
 #include "tools/vxc/text/remedy.h"
+#include "tools/vxc/typed/typed.h"
 
 struct vxc_import_input {
     /* set by the caller */
     struct vxc_cli *cli;
     enum vxc_entry_of of;
-    struct vxc_bytes name; /* of the map, set or multimap */
-    const char *path;      /* of the file, or "-" */
-    int signal_fd;         /* borrowed */
+    struct vxc_bytes name;   /* of the map, set or multimap */
+    const char *path;        /* of the file, or "-" */
+    struct vxc_typed *typed; /* borrowed */
+    int signal_fd;           /* borrowed */
 
     /* read-only */
     struct vxc_lines lines;
@@ -32,6 +34,7 @@ struct vxc_import_input {
     off_t start;  /* of the input in a regular file */
     struct vxc_disk_trickle spool_trickle;
     bool has_begun, has_ended;
+    struct vxc_buffer encoded; /* the current line after --type */
     bool has_remedy;
     struct vxc_remedy remedy;
 };

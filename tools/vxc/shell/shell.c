@@ -301,6 +301,7 @@ static int begin(struct shell *sh)
     }
     const bool typed = !named && isatty(STDIN_FILENO) == 1;
     vxc_worker_begin(&sh->worker, typed || named);
+    sh->worker.is_typed = typed;
     sh->worker.inherited_count = sh->cli->all_count;
     if (typed && isatty(STDOUT_FILENO) == 1) {
         sh->line = vxc_line_new(sh->cli, &sh->worker, &sh->before);

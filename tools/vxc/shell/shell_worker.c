@@ -133,7 +133,8 @@ static bool is_deaf;
 
 static void work(const struct vxc_worker *worker, int fd)
 {
-    struct vxc_keep keep = {.inherited_count = worker->inherited_count};
+    struct vxc_keep keep = {.is_typed = worker->is_typed,
+                            .inherited_count = worker->inherited_count};
     struct order order;
     struct answer answer = {.spent = false};
 

@@ -15,6 +15,7 @@ struct vxc_worker {
     int socket;
     int capture;         /* a file in memory, which it shares */
     bool takes_input;    /* false: standard input is the shell's script, and not for commands */
+    bool is_typed;       /* as in struct vxc_keep */
     int inherited_count; /* as in struct vxc_keep */
 };
 

@@ -278,6 +278,18 @@ static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
     return rv != VXC_OK ? rv : vxc_text_json_member(out, name, bytes);
 }
 
+static int put_stored(struct vxc_buffer *out, const struct vxc_entry *e, bool is_first,
+                      const char *name, struct vxc_slice bytes)
+{
+    if (e->put_decoded == NULL || e->of == VXC_ENTRY_OF_COUNTERS) {
+        return put_member(out, is_first, name, bytes);
+    }
+    const int rv = vxc_buffer_put_u8(out, is_first ? '{' : ',');
+
+    e->put_decoded(out, name, bytes);
+    return rv;
+}
+
 int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
 {
     const bool is_counter = e->of == VXC_ENTRY_OF_COUNTERS;
@@ -286,11 +298,11 @@ int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
     char end[40] = "}\n";
     int rv = names_object ? put_member(out, true, types[e->of][0], e->name) : VXC_OK;
 
-    rv = rv != VXC_OK ? rv : put_member(out, !names_object, key, e->key);
+    rv = rv != VXC_OK ? rv : put_stored(out, e, !names_object, key, e->key);
     if (is_counter) {
         (void)snprintf(end, sizeof end, ",\"value\":%" PRId64 "}\n", e->number);
     } else if (rv == VXC_OK && e->of != VXC_ENTRY_OF_SET) {
-        rv = put_member(out, false, "value", e->value);
+        rv = put_stored(out, e, false, "value", e->value);
     }
     if (e->ttl_ms != 0) {
         (void)snprintf(end, sizeof end, ",\"ttl_ms\":%" PRIu64 "}\n", e->ttl_ms);

@@ -69,6 +69,8 @@ struct vxc_entry {
     struct vxc_slice value;
     uint64_t ttl_ms;
     int64_t number;
+    /* Appends the members for a key or value; NULL = its bytes. */
+    void (*put_decoded)(struct vxc_buffer *out, const char *name, struct vxc_slice bytes);
 };
 
 /* These append a line with its newline. 0 or VXC_ENOMEM. */

@@ -104,6 +104,11 @@ static size_t show_cell(struct vxc_buffer *line, struct vxc_slice cell)
     return width;
 }
 
+static bool is_hidden(const struct vxc_out *out, size_t column)
+{
+    return (out->hidden_columns >> column & 1) != 0;
+}
+
 /* Returns the number of columns. A heading counts even when it was printed with earlier rows. */
 static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUMNS_MAX])
 {
@@ -118,6 +123,10 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
 
         widths[i % count] = width > widths[i % count] ? width : widths[i % count];
         vxc_buffer_clear(&out->line);
+        if (i >= count && width > 0 && is_hidden(out, i % count)) {
+            out->hidden_columns &= ~(1u << i % count);
+            out->headed = false; /* the earlier heading lacks this column */
+        }
     }
     return count;
 }
@@ -131,7 +140,7 @@ static size_t last_width_max(const struct vxc_out *out, const size_t *widths, un
         return SIZE_MAX;
     }
     for (unsigned c = 0; c < last; c++) {
-        taken += widths[c] + 1;
+        taken += is_hidden(out, c) ? 0 : widths[c] + 1;
     }
     const size_t all = (size_t)vxc_terminal_columns(out->file);
     return all > taken + TEXT_COLUMNS_MIN ? all - taken : TEXT_COLUMNS_MIN;
@@ -141,14 +150,26 @@ static size_t last_width_max(const struct vxc_out *out, const size_t *widths, un
 static void format_row(struct vxc_out *out, size_t *at, const size_t *widths, unsigned last,
                        size_t width_max)
 {
+    size_t end = 0; /* of the last cell, without its padding */
+
     vxc_buffer_clear(&out->line);
     for (unsigned c = 0; c < last; c++) {
-        for (size_t n = show_cell(&out->line, next_cell(out, at)); n <= widths[c]; n++) {
+        const struct vxc_slice cell = next_cell(out, at);
+
+        if (is_hidden(out, c)) {
+            continue;
+        }
+        const size_t width = show_cell(&out->line, cell);
+
+        end = out->line.size;
+        for (size_t n = width; n <= widths[c]; n++) {
             keep(vxc_buffer_put_u8(&out->line, ' '));
         }
     }
     const struct vxc_slice cell = next_cell(out, at);
-    if (vxc_text_width(cell) > width_max) {
+    if (is_hidden(out, last)) {
+        out->line.size = end;
+    } else if (vxc_text_width(cell) > width_max) {
         (void)show_cell(&out->line, vxc_text_fit(cell, width_max - 1));
         keep(vxc_buffer_append(&out->line, "…", strlen("…")));
     } else {
@@ -188,6 +209,7 @@ static void begin(struct vxc_out *out, const char *const *columns, bool single)
     out->rows = 0;
     out->headed = false;
     out->cuts_text = false;
+    out->hidden_columns = 0;
 }
 
 void vxc_out_begin(struct vxc_out *out, const char *const *columns)
@@ -301,6 +323,14 @@ void vxc_out_json(struct vxc_out *out, struct vxc_slice json)
     } else {
         keep(vxc_buffer_append(&out->line, json.data, json.size));
     }
+    out->column++;
+}
+
+void vxc_out_members(struct vxc_out *out, struct vxc_slice members)
+{
+    vxc_check(vxc_out_is_json(out));
+    begin_field(out);
+    keep(vxc_buffer_append(&out->line, members.data, members.size));
     out->column++;
 }
 

@@ -42,6 +42,8 @@ struct vxc_out {
     /* Set behind begin: the last column is free text, of which the beginning says enough. Whatever
      * else a table has may be what the next command needs: names, ids, handles, addresses. */
     bool cuts_text;
+    /* Set after begin: a bit for each column that a table omits until it has a cell with text. */
+    unsigned hidden_columns;
     int error; /* errno of the first plain write that failed */
     struct vxc_buffer line;
     struct vxc_buffer cells; /* of the table rows that are not printed yet */
@@ -77,6 +79,8 @@ void vxc_out_bool(struct vxc_out *out, bool truth);
 void vxc_out_null(struct vxc_out *out);
 /* JSON written by somebody else, without newline. */
 void vxc_out_json(struct vxc_out *out, struct vxc_slice json);
+/* In JSON output: complete members, such as "a":1,"b":2, in place of the next column. */
+void vxc_out_members(struct vxc_out *out, struct vxc_slice members);
 void vxc_out_end_row(struct vxc_out *out);
 void vxc_out_end(struct vxc_out *out);
 

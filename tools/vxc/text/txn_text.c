@@ -351,6 +351,7 @@ static int read_ttl(struct vxc_txn *t, struct place at, const json_t *object,
                     struct vxc_request *call)
 {
     const json_t *ttl = json_object_get(object, "ttl_ms");
+    const json_t *keep = json_object_get(object, "keep_ttl");
 
     if (ttl != NULL) {
         if (!json_is_integer(ttl) || json_integer_value(ttl) < 0) {
@@ -358,6 +359,13 @@ static int read_ttl(struct vxc_txn *t, struct place at, const json_t *object,
         }
         call->ttl_ms = (uint64_t)json_integer_value(ttl);
     }
+    if (keep != NULL && !json_is_boolean(keep)) {
+        return fail_at(t, at, "keep_ttl", "expected true or false in field", "keep_ttl");
+    }
+    if (json_is_true(keep) && ttl != NULL) {
+        return fail_at(t, at, "keep_ttl", "\"ttl_ms\" conflicts with", "keep_ttl");
+    }
+    call->ttl_ms = json_is_true(keep) ? VXC_TTL_KEEP : call->ttl_ms;
     return 0;
 }
 
@@ -390,6 +398,9 @@ static int read_operation(struct vxc_txn *t, struct place at, const json_t *obje
     }
     if ((command->options & VXC_OPTION_BIT(TTL)) != 0) {
         allow(&words, "ttl_ms");
+    }
+    if ((command->options & VXC_OPTION_BIT(KEEP_TTL)) != 0) {
+        allow(&words, "keep_ttl");
     }
     *call = vxc_request(command->operation);
     call->flags = command->show == VXC_SHOW_REMOVED || command->show == VXC_SHOW_ABSENT

@@ -1,0 +1,411 @@
+#include "tools/vxc/typed/guard.h"
+
+#include "base/limits.h"
+#include "client/payload.h"
+#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/text/text.h"
+#include "tools/vxc/typed/show.h"
+
+#include <inttypes.h>
+
+enum {
+    ARGUMENTS_MAX = 4,                /* of a data command */
+    INLINE_SIZE_MAX = 4 * VXC_KIB,    /* of an argument in a suggested command */
+    CHECKED_BYTES_MAX = 64 * VXC_KIB, /* of the names that a shell remembers per connection */
+};
+
+bool vxc_guard_is_interactive(const struct vxc_cli *cli)
+{
+    return cli->out.terminal && vxc_terminal_is(stderr) &&
+           (cli->keep == NULL || cli->keep->is_typed);
+}
+
+static bool is_same(struct vxc_bytes a, struct vxc_bytes b)
+{
+    return vxc_slice_equal(vxc_slice_of(a), vxc_slice_of(b));
+}
+
+static bool is_invalid(const char *noun, struct vxc_bytes bytes, char reason[VXC_GUARD_REASON_SIZE])
+{
+    const struct vxc_value value = vxc_value_parse(vxc_slice_of(bytes));
+
+    if (bytes.data == NULL || value.problem == NULL) {
+        return false;
+    }
+    if (value.tag == 0) {
+        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s %s", noun, value.problem);
+    } else {
+        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s has the tag %c: but %s", noun,
+                       value.tag, value.problem);
+    }
+    return true;
+}
+
+bool vxc_guard_is_unreadable(const struct vxc_request *write, char reason[VXC_GUARD_REASON_SIZE])
+{
+    return vxc_typed_stores(write->operation) &&
+           (is_invalid("key", write->key, reason) || is_invalid("value", write->value, reason));
+}
+
+/* ---- suggested commands ---- */
+
+static struct vxc_bytes field_of(const struct vxc_request *request, char field)
+{
+    return field == 'k' ? request->key : field == 'v' ? request->value : request->expected;
+}
+
+/* Whether the argument at `index` can be replaced by these bytes in a command line. */
+static bool fits_inline(const struct vxc_cli *cli, int index, struct vxc_bytes bytes)
+{
+    const char field = cli->command->fields[index];
+
+    return index < cli->argc && !(field == 'v' && strcmp(cli->argv[index], "-") == 0) &&
+           !vxc_cli_has(cli, field == 'k' ? VXC_OPTION_KEY64 : VXC_OPTION_VALUE64) &&
+           bytes.size <= INLINE_SIZE_MAX && vxc_text_is_printable(vxc_slice_of(bytes));
+}
+
+/* Fills the empty `out` with the running command, plus --type unless `types` is NULL. */
+static void put_command(struct vxc_buffer *out, struct vxc_cli *copy, const char *types)
+{
+    struct vxc_buffer all = {0};
+    const struct vxc_given type = {.id = VXC_OPTION_TYPE, .value = types};
+
+    (void)vxc_typed_check_memory(
+        vxc_buffer_append(&all, copy->all, (size_t)copy->all_count * sizeof type));
+    (void)vxc_typed_check_memory(vxc_buffer_append(&all, &type, sizeof type));
+    copy->all = (void *)all.data;
+    copy->all_count += types != NULL;
+    copy->given[VXC_OPTION_YES] = copy->given[VXC_OPTION_YES] && copy->given[VXC_OPTION_REPLACE];
+    (void)vxc_typed_check_memory(vxc_start_put_own_command(out, copy, NULL));
+    vxc_buffer_free(&all);
+    (void)vxc_typed_check_memory(
+        vxc_text_visible(&all, vxc_slice(out->data, out->size - 1), VXC_TEXT_ESCAPES_SOME));
+    if (all.size != out->size - 1) { /* a terminal would show another command */
+        vxc_buffer_clear(out);
+    }
+    vxc_buffer_free(&all);
+}
+
+/* Appends the command that sends `corrected`, with a NUL. Its arguments are tagged, or if one of
+ * them comes from a file or cannot be printed, it has --type. Appends nothing if neither works. */
+static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
+                    const struct vxc_request *given, const struct vxc_request *corrected,
+                    bool keeps_ttl)
+{
+    const char *fields = cli->command->fields;
+    struct vxc_buffer words[ARGUMENTS_MAX] = {{0}};
+    char *argv[ARGUMENTS_MAX];
+    struct vxc_cli copy = *cli;
+    char types[48] = "";
+    bool is_inline = true;
+    bool is_possible = true;
+
+    memcpy(argv, cli->argv, (size_t)cli->argc * sizeof argv[0]);
+    for (int i = 1; fields[i] != '\0'; i++) {
+        const struct vxc_bytes bytes = field_of(corrected, fields[i]);
+
+        is_inline =
+            is_inline && (is_same(bytes, field_of(given, fields[i])) || fits_inline(cli, i, bytes));
+    }
+    for (int i = 1; fields[i] != '\0'; i++) {
+        const struct vxc_bytes bytes = field_of(corrected, fields[i]);
+        const struct vxc_value value = vxc_value_parse(vxc_slice_of(bytes));
+        const struct vxc_value before = vxc_value_parse(vxc_slice_of(field_of(given, fields[i])));
+        const struct vxc_slice word = is_inline ? vxc_slice_of(bytes) : before.payload;
+
+        if (is_inline ? !is_same(bytes, field_of(given, fields[i])) : before.problem == NULL) {
+            is_possible = is_possible && fits_inline(cli, i, vxc_bytes_of(word)) &&
+                          (is_inline || strchr("ucko", before.tag) == NULL);
+            vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
+            argv[i] = (char *)words[i].data;
+        }
+        if (fields[i + 1] != 'v' || fields[i] == 'k') { /* the expected value has the same type */
+            (void)snprintf(types + strlen(types), sizeof types - strlen(types), "%s%s",
+                           i > 1 ? "," : "",
+                           value.tag != 0 ? vxc_value_tag_name(value.tag) : "auto");
+        }
+    }
+    copy.argv = argv;
+    copy.given[VXC_OPTION_KEEP_TTL] = copy.given[VXC_OPTION_KEEP_TTL] || keeps_ttl;
+    if (is_possible) {
+        put_command(out, &copy, is_inline ? NULL : types);
+    }
+    for (size_t i = 0; i < ARGUMENTS_MAX; i++) {
+        vxc_buffer_free(&words[i]);
+    }
+}
+
+/* ---- before a write ---- */
+
+static const char *collection_noun(const struct vxc_request *request)
+{
+    const int scan = vxc_typed_scan_of(request->operation);
+
+    return scan == VXC_CALL_MAP_SCAN ? "map" : scan == VXC_CALL_SET_SCAN ? "set" : "multimap";
+}
+
+/* Refuses the write or warns about it. `remedy` introduces `command`, which may be empty. */
+static int report(const struct vxc_typed *t, const struct vxc_request *write, const char *place,
+                  const char *reason, const char *remedy, const struct vxc_buffer *command)
+{
+    const struct vxc_cli *cli = t->cli;
+    const bool refuses = vxc_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);
+    char text[512];
+
+    (void)snprintf(
+        text, sizeof text,
+        "%s%s%s; this %s is in the encoding of Vert.x, whose applications cannot use such an entry",
+        place, place[0] != '\0' ? ": " : "", reason, collection_noun(write));
+    if (refuses) {
+        (void)vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s", text);
+    } else {
+        vxc_cli_warn("%s: %s", cli->doing, text);
+    }
+    if (remedy[0] != '\0') {
+        (void)fprintf(stderr, "  %s%s\n", remedy, command->size > 0 ? (char *)command->data : "");
+    }
+    if (refuses) {
+        (void)fputs("  to write these exact bytes, add --yes\n", stderr);
+    }
+    return refuses ? VXC_EXIT_UNSAFE : 0;
+}
+
+/* A key or element that is valid, but not the one that an application would look for. */
+static bool is_misplaced(const char *noun, struct vxc_bytes given, struct vxc_bytes corrected,
+                         char reason[VXC_GUARD_REASON_SIZE])
+{
+    const char tag = vxc_value_parse(vxc_slice_of(corrected)).tag;
+
+    if (is_same(given, corrected)) {
+        return false;
+    }
+    if (tag != vxc_value_parse(vxc_slice_of(given)).tag) {
+        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s already exists with the type %s",
+                       noun, vxc_value_tag_name(tag));
+    } else {
+        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s differs from Java's form of this %s",
+                       noun, vxc_value_tag_name(tag));
+    }
+    return true;
+}
+
+/* The result of checking a write on a terminal. */
+struct verdict {
+    bool is_harmful;
+    bool is_corrected;
+    char reason[VXC_GUARD_REASON_SIZE];
+    struct vxc_request corrected;
+    uint64_t ttl_ms; /* of the entry that the corrected write replaces, if it would remove it */
+};
+
+static uint64_t removed_ttl_ms(struct vxc_typed *t, const struct vxc_request *write)
+{
+    const bool replaces = vxc_typed_scan_of(write->operation) == VXC_CALL_MAP_SCAN &&
+                          write->operation != VXC_CALL_MAP_PUT_IF_ABSENT;
+    uint64_t ttl_ms;
+
+    return replaces && write->ttl_ms == 0 && vxc_typed_ttl(t, write, &ttl_ms) ? ttl_ms : 0;
+}
+
+static struct verdict judge(struct vxc_typed *t, const struct vxc_request *write)
+{
+    struct verdict v = {.corrected = *write};
+
+    if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
+        return v;
+    }
+    v.is_corrected = vxc_typed_resolve(t, &v.corrected);
+    v.is_harmful =
+        vxc_guard_is_unreadable(write, v.reason) ||
+        (v.is_corrected && (is_misplaced("key", write->key, v.corrected.key, v.reason) ||
+                            is_misplaced("value", write->value, v.corrected.value, v.reason)));
+    v.ttl_ms = v.is_harmful && v.is_corrected ? removed_ttl_ms(t, &v.corrected) : 0;
+    return v;
+}
+
+int vxc_guard_command(struct vxc_typed *t, struct vxc_request *request, uint64_t *lost_ttl_ms)
+{
+    struct vxc_buffer command = {0};
+    char reason[VXC_GUARD_REASON_SIZE];
+    int rv = 0;
+
+    *lost_ttl_ms = 0;
+    if (!vxc_typed_stores(request->operation)) {
+        return 0;
+    }
+    if (!vxc_guard_is_interactive(t->cli)) {
+        /* The write may replace the only tagged value, which no later sample would show. */
+        if (request->operation == VXC_CALL_MAP_PUT && !is_invalid("key", request->key, reason) &&
+            is_invalid("value", request->value, reason)) {
+            request->flags |= VXC_REQUEST_WANT_OLD;
+        }
+        return 0;
+    }
+    const struct verdict v = judge(t, request);
+
+    if (v.is_harmful) {
+        if (v.is_corrected) {
+            suggest(&command, t->cli, request, &v.corrected, v.ttl_ms != 0);
+        }
+        rv = report(t, request, "", v.reason,
+                    command.size > 0 ? "use: "
+                    : v.is_corrected ? "pass the arguments without tags, and add --type auto"
+                                     : t->problem,
+                    &command);
+        vxc_buffer_free(&command);
+    }
+    *lost_ttl_ms = rv == 0 ? removed_ttl_ms(t, request) : 0;
+    return rv != 0 ? rv : t->status;
+}
+
+static void put_field(struct vxc_buffer *out, const char *name, struct vxc_bytes bytes)
+{
+    if (bytes.data != NULL) {
+        vxc_buffer_format(out, "%s", out->size > 0 ? "," : "");
+        (void)vxc_typed_check_memory(vxc_text_json_member(out, name, vxc_slice_of(bytes)));
+    }
+}
+
+int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, const char *place,
+                        uint64_t *lost_ttl_ms)
+{
+    struct vxc_buffer fields = {0};
+
+    *lost_ttl_ms = 0;
+    if (!vxc_typed_stores(call->operation) || !vxc_guard_is_interactive(t->cli)) {
+        return 0;
+    }
+    const struct verdict v = judge(t, call);
+
+    *lost_ttl_ms = removed_ttl_ms(t, call);
+    if (!v.is_harmful) {
+        return t->status;
+    }
+    if (v.is_corrected) {
+        put_field(&fields, "key", v.corrected.key);
+        put_field(&fields, "expected", v.corrected.expected);
+        put_field(&fields, "value", v.corrected.value);
+        vxc_buffer_format(&fields, "%s%c", v.ttl_ms != 0 ? ",\"keep_ttl\":true" : "", 0);
+    }
+    const int rv = report(t, call, place, v.reason,
+                          v.is_corrected ? "add --type auto, or use: " : t->problem, &fields);
+
+    vxc_buffer_free(&fields);
+    return rv;
+}
+
+int vxc_guard_line(struct vxc_typed *t, const struct vxc_request *write, uint64_t line,
+                   const char *reason)
+{
+    struct vxc_buffer command = {0};
+    struct vxc_cli copy = *t->cli;
+    char place[32];
+    int rv;
+
+    if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
+        return t->status;
+    }
+    (void)snprintf(place, sizeof place, "line %" PRIu64, line);
+    if (vxc_command_accepts(copy.command, VXC_OPTION_TYPE)) {
+        put_command(&command, &copy, "auto");
+    }
+    rv = report(t, write, place, reason,
+                command.size > 0 ? "to encode input that has no tags, use: " : "", &command);
+    vxc_buffer_free(&command);
+    return rv;
+}
+
+/* ---- afterwards ---- */
+
+/* Whether an earlier command of the shell has checked the collection. `add` records it. */
+static bool is_checked(const struct vxc_cli *cli, const struct vxc_request *write, bool add)
+{
+    const uint32_t scan = (uint32_t)vxc_typed_scan_of(write->operation);
+
+    if (cli->place == NULL) {
+        return false;
+    }
+    struct vxc_buffer *checked = &cli->place->checked;
+
+    for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(checked)); vxc_reader_left(&r) > 0;) {
+        const uint32_t known = vxc_reader_u32(&r);
+
+        if (vxc_slice_equal(vxc_reader_bytes(&r), vxc_slice_of(write->name)) && known == scan) {
+            return true;
+        }
+    }
+    if (add) {
+        checked->size = checked->size > CHECKED_BYTES_MAX ? 0 : checked->size;
+        (void)vxc_typed_check_memory(vxc_buffer_put_u32(checked, scan));
+        (void)vxc_typed_check_memory(vxc_buffer_put_bytes(checked, vxc_slice_of(write->name)));
+    }
+    return false;
+}
+
+void vxc_guard_written(struct vxc_typed *t, const struct vxc_request *requests, size_t count,
+                       struct vxc_bytes old)
+{
+    const bool was_valid = vxc_value_parse(vxc_slice_of(old)).problem == NULL;
+    char reason[VXC_GUARD_REASON_SIZE];
+
+    for (size_t i = 0; i < count && !t->encodes && !vxc_guard_is_interactive(t->cli); i++) {
+        const struct vxc_request *write = &requests[i];
+
+        if (!vxc_guard_is_unreadable(write, reason) || is_checked(t->cli, write, false)) {
+            continue;
+        }
+        const struct vxc_sample *sample = vxc_typed_sample(t, write, requests, count);
+        const bool is_tagged =
+            sample->rows > 0
+                ? sample->is_tagged
+                : was_valid && vxc_value_parse(vxc_slice_of(write->key)).problem == NULL;
+
+        if (sample->rows > 0 || is_tagged || t->has_failed || old.data != NULL) {
+            (void)is_checked(t->cli, write, true);
+        }
+        if (is_tagged) {
+            (void)report(t, write, "", reason,
+                         "correct or remove the entry, and write with --type auto",
+                         &(struct vxc_buffer){0});
+            return;
+        }
+    }
+}
+
+void vxc_guard_report_ttl(struct vxc_typed *t, const struct vxc_request *write,
+                          uint64_t lost_ttl_ms, const char *option)
+{
+    struct vxc_buffer key = {0};
+    char text[VXC_DURATION_TEXT_SIZE];
+    uint64_t ttl_ms;
+
+    if (lost_ttl_ms != 0 && vxc_typed_ttl(t, write, &ttl_ms) && ttl_ms == 0) {
+        vxc_show_key(&key, vxc_slice_of(write->key), "--key64");
+        (void)vxc_typed_check_memory(vxc_buffer_put_u8(&key, 0));
+        vxc_cli_say(t->cli, "the entry %s had a TTL of %s, and no longer expires; %s keeps a TTL",
+                    (const char *)key.data, vxc_duration_text(lost_ttl_ms, text), option);
+        vxc_buffer_free(&key);
+    }
+}
+
+void vxc_guard_explain_miss(struct vxc_typed *t, const struct vxc_request *request)
+{
+    struct vxc_request corrected = *request;
+    struct vxc_buffer command = {0};
+
+    if (t->encodes || t->cli->quiet || !vxc_guard_is_interactive(t->cli) ||
+        vxc_typed_scan_of(request->operation) == 0 || !vxc_typed_resolve(t, &corrected) ||
+        !t->is_found) {
+        return;
+    }
+    if (!is_same(request->key, corrected.key) || !is_same(request->expected, corrected.expected) ||
+        (!vxc_typed_stores(request->operation) && !is_same(request->value, corrected.value))) {
+        suggest(&command, t->cli, request, &corrected, false);
+    }
+    if (command.size > 0) {
+        vxc_cli_say(t->cli, "this %s has a match with Vert.x type tags; use: %s",
+                    collection_noun(request), (char *)command.data);
+    }
+    vxc_buffer_free(&command);
+}

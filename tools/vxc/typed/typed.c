@@ -1,0 +1,429 @@
+#include "tools/vxc/typed/typed.h"
+
+#include "base/check.h"
+#include "base/json_view.h"
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/order.h"
+#include "client/payload.h"
+#include "tools/vxc/source.h"
+#include "tools/vxc/text/text.h"
+#include "wire/message.h"
+
+#include <stdarg.h>
+#include <strings.h>
+
+enum {
+    SAMPLE_ROWS_MAX = 16,            /* a few foreign entries do not hide the encoding */
+    SAMPLE_BYTES_MAX = 64 * VXC_KIB, /* large values make the sample shorter, not slower */
+    LOOKUP_MS_MAX = 2000,            /* how long a hint may delay the error of a failing command */
+    EXPIRY_SIZE = 8,                 /* bytes in front of a value of VXC_ROWS_TIMED_ENTRIES */
+};
+
+bool vxc_typed_check_memory(int rv)
+{
+    if (rv == VXC_ENOMEM) {
+        vxc_fatal("out of memory while converting a key or value");
+    }
+    return rv == VXC_OK;
+}
+
+/* ---- the option ---- */
+
+static int read_type(struct vxc_cli *cli, struct vxc_slice name, bool is_allowed, char *tag)
+{
+    *tag = vxc_value_tag_of(name);
+    if (*tag != 0 && !is_allowed) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--type %s names the type of an argument that this command does not "
+                            "have; use --type auto",
+                            cli->value[VXC_OPTION_TYPE]);
+    }
+    if (*tag == 0 && (name.size != 4 || strncasecmp((const char *)name.data, "auto", 4) != 0)) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--type \"%s\": expected TYPE or KEYTYPE,VALUETYPE, each one of auto, "
+                            "String, Long, Integer, Short, Byte, Double, Float, Boolean, "
+                            "Character, JsonObject, JsonArray, byte[] and Buffer",
+                            cli->value[VXC_OPTION_TYPE]);
+    }
+    return 0;
+}
+
+int vxc_typed_init(struct vxc_typed *t, struct vxc_cli *cli, bool has_key, bool has_value)
+{
+    const char *types = cli->value[VXC_OPTION_TYPE];
+
+    *t = (struct vxc_typed){.cli = cli, .encodes = types != NULL};
+    if (types == NULL) {
+        return 0;
+    }
+    const size_t size = strcspn(types, ",");
+
+    if (types[size] == '\0') {
+        return read_type(cli, vxc_slice(types, size), has_key || has_value,
+                         has_value ? &t->value_tag : &t->key_tag);
+    }
+    const int rv = read_type(cli, vxc_slice(types, size), has_key, &t->key_tag);
+
+    return rv != 0
+               ? rv
+               : read_type(cli, vxc_slice_of_string(types + size + 1), has_value, &t->value_tag);
+}
+
+void vxc_typed_deinit(struct vxc_typed *t)
+{
+    void **owned = (void *)t->owned.data;
+
+    for (size_t i = 0; i < t->owned.size / sizeof *owned; i++) {
+        vxc_free(owned[i]);
+    }
+    vxc_buffer_free(&t->owned);
+    vxc_buffer_free(&t->sample.name);
+    vxc_reply_free(&t->reply);
+}
+
+/* ---- lookups ---- */
+
+int vxc_typed_scan_of(int operation)
+{
+    switch (vxc_op_info(vxc_message_op((uint16_t)operation))->object) {
+    case VXC_OBJECT_MAP:
+        return VXC_CALL_MAP_SCAN;
+    case VXC_OBJECT_SET:
+        return VXC_CALL_SET_SCAN;
+    case VXC_OBJECT_MULTIMAP:
+        return VXC_CALL_MULTIMAP_SCAN;
+    default:
+        return 0;
+    }
+}
+
+bool vxc_typed_stores(int operation)
+{
+    return vxc_typed_scan_of(operation) != 0 &&
+           vxc_op_does(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
+}
+
+/* Leaves the response in t->reply. A request that `is_required` reports its failure. */
+static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_required)
+{
+    struct vxc_cli *cli = t->cli;
+
+    if (!t->has_failed) {
+        t->status = vxc_cli_client(cli);
+        t->has_failed = t->status != 0;
+    }
+    if (t->has_failed) {
+        return false;
+    }
+    request.flags |= vxc_cli_read_flags(cli);
+    request.timeout_ms = is_required ? 0 : (int64_t)vxc_min_u64(cli->timeout_ms, LOOKUP_MS_MAX);
+    vxc_reply_free(&t->reply);
+    const int code = vxc_client_call(cli->client, &request, &t->reply);
+
+    if (code != VXC_OK && is_required) {
+        t->status = vxc_cli_fail_code(cli, code, t->reply.message);
+    }
+    t->has_failed = code != VXC_OK;
+    return code == VXC_OK;
+}
+
+static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, struct vxc_bytes value,
+                       const struct vxc_request *write)
+{
+    const bool is_set = scan->operation == VXC_CALL_SET_SCAN;
+
+    return vxc_typed_stores(write->operation) &&
+           vxc_slice_equal(vxc_slice_of(write->name), vxc_slice_of(scan->name)) &&
+           vxc_slice_equal(vxc_slice_of(write->value), vxc_slice_of(value)) &&
+           (is_set || vxc_slice_equal(vxc_slice_of(write->key), vxc_slice_of(key)));
+}
+
+const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_request *request,
+                                          const struct vxc_request *written, size_t count)
+{
+    struct vxc_request scan = vxc_request(vxc_typed_scan_of(request->operation));
+    struct vxc_sample *s = &t->sample;
+    struct vxc_bytes first, second;
+    unsigned valid = 0;
+
+    if (s->scan == scan.operation &&
+        vxc_slice_equal(vxc_buffer_slice(&s->name), vxc_slice_of(request->name))) {
+        return s;
+    }
+    vxc_buffer_free(&s->name);
+    *s = (struct vxc_sample){.scan = scan.operation};
+    (void)vxc_typed_check_memory(
+        vxc_buffer_append(&s->name, request->name.data, request->name.size));
+    scan.name = request->name;
+    scan.what = VXC_ROWS_ENTRIES;
+    scan.limit_rows = SAMPLE_ROWS_MAX;
+    scan.limit_bytes = SAMPLE_BYTES_MAX;
+    if (!look_up(t, scan, t->encodes)) {
+        return s;
+    }
+    while (vxc_rows_next(&t->reply.rows, &first, &second)) {
+        second = scan.operation == VXC_CALL_SET_SCAN ? first : second;
+        const struct vxc_value key = vxc_value_parse(vxc_slice_of(first));
+        const struct vxc_value value = vxc_value_parse(vxc_slice_of(second));
+        bool is_own = false;
+
+        for (size_t i = 0; i < count && !is_own; i++) {
+            is_own = is_written(&scan, first, second, &written[i]);
+        }
+        s->rows += !is_own;
+        if (!is_own && key.problem == NULL && value.problem == NULL) {
+            s->key_tag = valid == 0 || s->key_tag == key.tag ? key.tag : 0;
+            s->value_tag = valid == 0 || s->value_tag == value.tag ? value.tag : 0;
+            valid++;
+        }
+    }
+    s->is_tagged = valid > 0 && 2 * valid >= s->rows;
+    return s;
+}
+
+bool vxc_typed_ttl(struct vxc_typed *t, const struct vxc_request *request, uint64_t *ttl_ms)
+{
+    struct vxc_request scan = vxc_request(VXC_CALL_MAP_SCAN);
+    struct vxc_bytes key, value;
+    bool is_found = false;
+
+    scan.name = request->name;
+    scan.what = VXC_ROWS_TIMED_ENTRIES;
+    scan.limit_rows = SAMPLE_ROWS_MAX; /* very long keys with one prefix are in no order */
+    scan.limit_bytes = SAMPLE_BYTES_MAX;
+    vxc_source_set_prefix(&scan, vxc_slice_of(request->key));
+    if (!look_up(t, scan, false)) {
+        return false;
+    }
+    while (!is_found && vxc_rows_next(&t->reply.rows, &key, &value)) {
+        is_found = vxc_slice_equal(vxc_slice_of(key), vxc_slice_of(request->key)) &&
+                   value.size >= EXPIRY_SIZE;
+    }
+    const uint64_t expires_ms = is_found ? vxc_load_u64(value.data) : 0;
+
+    if (expires_ms == 0) {
+        *ttl_ms = 0;
+        return is_found;
+    }
+    if (!look_up(t, vxc_request(VXC_CALL_STATUS), false)) {
+        return false;
+    }
+    const uint64_t now_ms =
+        (uint64_t)vxc_json_get_integer(vxc_slice_of(t->reply.value), "cluster_time_ms");
+
+    *ttl_ms = expires_ms > now_ms ? expires_ms - now_ms : 1;
+    return true;
+}
+
+/* ---- resolution ---- */
+
+/* One argument of a request. */
+struct argument {
+    const char *noun;        /* for messages */
+    struct vxc_bytes *bytes; /* in the request */
+    char tag;                /* from --type */
+    bool is_element;
+    bool is_key;
+};
+
+static bool fail(struct vxc_typed *t, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static bool fail(struct vxc_typed *t, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(t->problem, sizeof t->problem, format, args);
+    va_end(args);
+    return false;
+}
+
+/* Sets the argument to the text as this type. False if the type cannot hold it. */
+static bool set(struct vxc_typed *t, const struct argument *a, char tag, struct vxc_slice text)
+{
+    struct vxc_buffer encoded = {0};
+
+    if (!vxc_typed_check_memory(vxc_value_encode(tag, text, a->is_element, &encoded))) {
+        vxc_buffer_free(&encoded);
+        return false;
+    }
+    (void)vxc_typed_check_memory(vxc_buffer_append(&t->owned, &encoded.data, sizeof encoded.data));
+    *a->bytes = vxc_bytes(encoded.data, encoded.size);
+    return true;
+}
+
+static bool set_requested(struct vxc_typed *t, const struct argument *a)
+{
+    return set(t, a, a->tag, vxc_slice_of(*a->bytes)) ||
+           fail(t, "the %s is not a valid %s", a->noun, vxc_value_tag_name(a->tag));
+}
+
+/* For an argument that has no existing counterpart. */
+static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
+                    const struct argument *a)
+{
+    const struct vxc_slice text = vxc_slice_of(*a->bytes);
+    const struct vxc_value given = vxc_value_parse(text);
+    const struct vxc_sample *sample = vxc_typed_sample(t, request, NULL, 0);
+    const char shared = (char)(!sample->is_tagged ? 0
+                               : a->is_key        ? sample->key_tag
+                                                  : sample->value_tag);
+
+    if (!t->encodes && given.tag != 0 && shared != 's') {
+        return fail(t, "%s", ""); /* a mistake in the payload, which only the user can correct */
+    }
+    return set(t, a, shared, text) || set(t, a, 'j', text) || set(t, a, 'a', text) ||
+           set(t, a, 's', text) ||
+           fail(t, "the %s is not UTF-8, so it needs the type byte[] or Buffer", a->noun);
+}
+
+/* Whether the collection has `bytes` as this argument. The key is resolved before the value. */
+static bool exists(struct vxc_typed *t, const struct vxc_request *request, const struct argument *a,
+                   struct vxc_slice bytes)
+{
+    const int scan = vxc_typed_scan_of(request->operation);
+    struct vxc_request contains =
+        vxc_request(scan == VXC_CALL_MAP_SCAN   ? VXC_CALL_MAP_CONTAINS
+                    : scan == VXC_CALL_SET_SCAN ? VXC_CALL_SET_CONTAINS
+                    : a->is_key                 ? VXC_CALL_MULTIMAP_CONTAINS_KEY
+                    : request->key.data != NULL ? VXC_CALL_MULTIMAP_CONTAINS_ENTRY
+                                                : VXC_CALL_MULTIMAP_CONTAINS_VALUE);
+
+    contains.name = request->name;
+    contains.key = request->key;
+    *(a->is_key ? &contains.key : &contains.value) = vxc_bytes_of(bytes);
+    return bytes.size <= VXC_KEY_SIZE_MAX && look_up(t, contains, t->encodes) && t->reply.found;
+}
+
+/* The tags under which the text exists, at most two. */
+static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
+                      const struct argument *a, struct vxc_slice text, char tags[2])
+{
+    struct vxc_buffer candidate = {0};
+    unsigned position = 0;
+
+    tags[0] = tags[1] = 0;
+    while (tags[1] == 0 && vxc_value_next_key(text, a->is_element, &position, &candidate)) {
+        if (exists(t, request, a, vxc_buffer_slice(&candidate))) {
+            tags[tags[0] != 0] = (char)candidate.data[0];
+        }
+    }
+    vxc_buffer_free(&candidate);
+}
+
+/* A key or an element, which the server finds by its bytes. */
+static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *request,
+                             const struct argument *a)
+{
+    const struct vxc_slice bytes = vxc_slice_of(*a->bytes);
+    const struct vxc_value given = vxc_value_parse(bytes);
+    const bool is_stored_form = !t->encodes && given.problem == NULL;
+    const struct vxc_slice text = is_stored_form ? given.payload : bytes;
+    char tags[2] = {0};
+
+    if (a->tag != 0) {
+        return set_requested(t, a);
+    }
+    if ((given.problem == NULL || t->accepts_untagged) && exists(t, request, a, bytes)) {
+        return true;
+    }
+    if (!is_stored_form || strchr("ucko", given.tag) == NULL) { /* else the payload is no text */
+        find_tags(t, request, a, text, tags);
+    }
+    if (tags[1] != 0 && t->encodes) {
+        return fail(t, "the %s exists both as %s and as %s; name its type with --type", a->noun,
+                    vxc_value_tag_name(tags[0]), vxc_value_tag_name(tags[1]));
+    }
+    if (tags[0] != 0) {
+        return set(t, a, tags[0], text);
+    }
+    t->is_found = false;
+    if (is_stored_form) { /* Java's text of a Double or Float depends on its version */
+        (void)(strchr("lihyja", given.tag) != NULL && set(t, a, given.tag, text));
+        return true;
+    }
+    return set_new(t, request, a);
+}
+
+/* The new or expected value of a map entry. `current` has data NULL if there is none. */
+static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request,
+                          const struct argument *a, struct vxc_bytes current)
+{
+    const struct vxc_slice text = vxc_slice_of(*a->bytes);
+    const struct vxc_value old = vxc_value_parse(vxc_slice_of(current));
+    char type[VXC_VALUE_TYPE_SIZE];
+
+    if (a->tag != 0) {
+        return set_requested(t, a);
+    }
+    if (!t->encodes && vxc_value_parse(text).problem == NULL) {
+        return true;
+    }
+    if (old.problem != NULL) {
+        return set_new(t, request, a);
+    }
+    if (set(t, a, (char)(old.tag == 'u' ? 's' : old.tag), text)) {
+        return true;
+    }
+    if (a->bytes == &request->expected) {
+        return set_new(t, request, a); /* the comparison fails, as it should */
+    }
+    return fail(t, "the current value has the type %s, which %s", vxc_value_type(&old, type),
+                old.tag == 'k' || old.tag == 'o' ? "only Java can write"
+                                                 : "cannot hold the new value");
+}
+
+static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
+{
+    const struct argument value = {"value", &request->value, t->value_tag, false, false};
+    const struct argument expected = {"expected value", &request->expected, t->value_tag, false,
+                                      false};
+    struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
+    struct vxc_reply current = {0};
+    bool is_resolved;
+
+    get.name = request->name;
+    get.key = request->key;
+    if (t->value_tag == 0 && t->is_found && look_up(t, get, t->encodes)) {
+        current = t->reply; /* taken over, because a sample may follow */
+        t->reply = (struct vxc_reply){0};
+    }
+    is_resolved = request->value.data == NULL || resolve_value(t, request, &value, current.value);
+    if (is_resolved && request->expected.data != NULL) {
+        is_resolved = resolve_value(t, request, &expected, current.value);
+        t->is_found = t->is_found &&
+                      vxc_slice_equal(vxc_slice_of(request->expected), vxc_slice_of(current.value));
+    }
+    vxc_reply_free(&current);
+    return is_resolved;
+}
+
+bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
+{
+    const int scan = vxc_typed_scan_of(request->operation);
+    const struct argument key = {"key", &request->key, t->key_tag, scan != VXC_CALL_MAP_SCAN, true};
+    const struct argument element = {"value", &request->value, t->value_tag, true, false};
+    bool is_resolved = true;
+
+    t->is_found = true;
+    t->problem[0] = '\0';
+    if (scan != 0 && request->key.data != NULL) {
+        is_resolved = resolve_identity(t, request, &key);
+    }
+    if (is_resolved && scan != 0 &&
+        (request->value.data != NULL || request->expected.data != NULL)) {
+        is_resolved = scan == VXC_CALL_MAP_SCAN ? resolve_values(t, request)
+                                                : resolve_identity(t, request, &element);
+    }
+    return is_resolved && !t->has_failed;
+}
+
+int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request)
+{
+    if (!t->encodes || vxc_typed_resolve(t, request)) {
+        return 0;
+    }
+    return t->status != 0 ? t->status : vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "%s", t->problem);
+}

@@ -1,0 +1,75 @@
+/* Finds the stored form of the keys and values that a user has typed, in collections of Vert.x
+ * applications (tools/inspect/value.h).
+ *
+ * With --type, arguments are text and are encoded. Without it they are stored bytes, and the same
+ * functions compute what the user probably meant, for the messages of guard.h.
+ *
+ * The lookups are reads, which everyone who may write is allowed. With --type, a failed lookup
+ * fails the command. Without it, the failure is silent and ends all further lookups. */
+#ifndef VXC_TOOLS_TYPED_TYPED_H
+#define VXC_TOOLS_TYPED_TYPED_H
+
+#include "tools/inspect/value.h"
+#include "tools/vxc/cli.h"
+
+/* What the first entries of a collection reveal. */
+struct vxc_sample {
+    int scan;               /* the operation that read them; 0 = none yet */
+    struct vxc_buffer name; /* of the collection */
+    unsigned rows;
+    bool is_tagged; /* at least half of the rows are valid */
+    char key_tag;   /* of all valid rows; 0 if they differ */
+    char value_tag;
+};
+
+struct vxc_typed {
+    struct vxc_cli *cli;
+    bool encodes;          /* --type is given */
+    char key_tag;          /* from --type; 0 = auto */
+    char value_tag;        /* the same */
+    bool accepts_untagged; /* an existing key without a tag matches, as in a plain read */
+
+    /* results */
+    bool has_failed;   /* a lookup has failed */
+    int status;        /* of that failure, if it was reported */
+    bool is_found;     /* the last resolved request matches an existing entry */
+    char problem[256]; /* why the last request could not be resolved */
+    struct vxc_sample sample;
+
+    /* private */
+    struct vxc_reply reply;
+    struct vxc_buffer owned; /* pointers to the encoded arguments */
+};
+
+/* Reads --type. One type applies to the value, or to the key if `has_value` is false; `has_key`
+ * allows a type for the key. Returns 0, or an exit status after a message. Deinit in any case. */
+int vxc_typed_init(struct vxc_typed *typed, struct vxc_cli *cli, bool has_key, bool has_value);
+void vxc_typed_deinit(struct vxc_typed *typed);
+
+/* The scan of the map, set or multimap that an operation works on; 0 for any other operation. */
+int vxc_typed_scan_of(int operation);
+/* Whether the operation stores a key or value in one of them. */
+bool vxc_typed_stores(int operation);
+
+/* Samples the collection of a request, unless it was the last one. Rows that match one of the
+ * `count` requests in `written` are left out. The result is empty if the lookup fails. */
+const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
+                                          const struct vxc_request *request,
+                                          const struct vxc_request *written, size_t count);
+
+/* Replaces the key, value and expected value of a request with their stored forms, which live until
+ * deinit. Each has the type of --type, else that of the existing entry, else the type that the
+ * sample shares, else JsonObject, JsonArray or String. False, with `problem`, if one cannot have
+ * its type. */
+bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
+/* The same if --type is given. Returns 0, or an exit status after a message. */
+int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request);
+
+/* The remaining TTL of a map entry, or 0 if it has none. False if the entry does not exist, the
+ * lookup fails, or the server is too old for it. Never prints a message. */
+bool vxc_typed_ttl(struct vxc_typed *typed, const struct vxc_request *request, uint64_t *ttl_ms);
+
+/* Ends the process if a buffer could not grow. Returns whether `rv` is VXC_OK. */
+bool vxc_typed_check_memory(int rv);
+
+#endif
