@@ -295,6 +295,7 @@ int vxc_status_poll_submit(struct vxc_status_poll *poller, struct vxc_status_pol
     struct submission *submission = malloc(sizeof *submission);
     int rv = submission == NULL ? VXC_ENOMEM : ensure_client(poller, row);
 
+    request.flags |= VXC_REQUEST_STALE; /* or a follower's client would wait for the primary */
     request.timeout_ms = (int64_t)poller->timeout_ms;
     if (rv == VXC_OK) {
         *submission = (struct submission){poller, on_reply};
