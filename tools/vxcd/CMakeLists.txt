@@ -7,9 +7,9 @@ vxc_program(vxcd SOURCES main.c notify.c owner.c reload.c signals.c surroundings
 
 # What the page shows, and its files, which become part of the program by the assembler: it knows nothing of -flto.
 vxc_layer(page
-    SOURCES admin/page_figures.c admin/page_files.c admin/page_lists.c admin/page_lock.c
-        admin/page_others.c admin/page_search.c admin/page_sessions.c admin/page_text.c
-    LINK vxc_node PkgConfig::JANSSON)
+    SOURCES admin/page_data.c admin/page_figures.c admin/page_files.c admin/page_lists.c
+        admin/page_others.c admin/page_query.c admin/page_records.c admin/page_text.c
+    LINK vxc_inspect vxc_node PkgConfig::JANSSON)
 target_link_libraries(vxc_admin PUBLIC vxc_page)
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/admin/page/*)
 set_source_files_properties(admin/page_files.c PROPERTIES COMPILE_OPTIONS -fno-lto

@@ -7,6 +7,8 @@ fi
 ip link set lo up
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
+# shellcheck source=../../lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
 
 port=$(free_port)
 cases=$(realpath "$(dirname "$0")/../../lib/certificate_cases.py")
@@ -41,7 +43,7 @@ vxc -q user add shop --grant write:shop --token-file shop
 for probe in /livez /readyz /startupz /primaryz; do
     check "$probe needs nobody's name" answers $probe 200 ''
 done
-for path in /metrics /v1/status / /v1/page /nothing; do
+for path in /metrics /v1/status / /v1/page /v1/view /nothing; do
     check "a stranger does not get $path" answers $path 401 'authentication required'
 done
 # shellcheck disable=SC2046 # several words
@@ -142,4 +144,58 @@ wait_until "$hang_seconds" grep -q tls_files_read "$node_log"
 cp "$(directory_of expired)"/next/* files
 check 'files that the node has taken count without a visitor in between' shows "$renewed/next"
 node_stop
+
+# ---- on loopback, data needs credentials if the client port does ----
+
+# local_get PATH [OPTION…]: prints the body and the status.
+local_get() {
+    curl -sS --max-time "$hang_seconds" --retry "$hang_seconds" --retry-delay 1 -w ' %{http_code}' "${@:2}" \
+        "http://127.0.0.1:$port$1"
+}
+matches() { # PATTERN PATH [OPTION…]
+    local response
+    response=$(local_get "${@:2}")
+    [[ $response =~ $1 ]] || { echo "$response"; return 1; }
+}
+vxc -q cert init protected
+export VERTX_CLUSTER_CLIENT_TLS=protected/admin
+value='/v1/view?what=value&type=map&name=m&key=k'
+node_start protected-data --tls protected/node --admin "127.0.0.1:$port"
+vxc -q map put m k private
+vxc -q user add viewer --grant operator --token-out viewer
+vxc -q user add reader --grant 'read:*' --token-out reader
+vxc -q lock acquire held --lease 10m >acquired
+check 'a client port on loopback is open, and so are values' matches 'private.* 200$' "$value"
+node_stop
+node_start protected-data --tls protected/node --admin "127.0.0.1:$port" --host 0.0.0.0 --advertise 127.0.0.1
+for what in nodes addresses locks namespaces objects keys value; do
+    check "otherwise the view of $what needs credentials" matches 'authentication required.* 401$' "/v1/view?what=$what"
+done
+check "a proxy's own login is none" matches ' 401$' "$value" -u proxy:password
+check 'read permission is not enough' matches ' 403$' "$value" -u "any:$(cat reader)"
+check 'an operator gets the value' matches 'private.* 200$' "$value" -u "any:$(cat viewer)"
+check 'and the processes and clients' matches '"clients".*"process"' /v1/page -u "any:$(cat viewer)"
+check 'the overview stays open, as in earlier releases' matches '"name":"held".* 200$' /v1/page
+equal 'but has no processes or clients' '' "$(local_get /v1/page | grep -oE '"(clients|process)"')"
+node_stop
+
+# ---- other members list their connections only for a viewer's token ----
+
+(umask 077 && openssl rand -hex 32 >secret)
+mapfile -t ports < <(free_ports 2)
+initial=1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]}
+member_ports=([1]=${ports[0]} [2]=${ports[1]})
+member_start 1 --initial-cluster "$initial" --tls protected/node --secret-file secret --admin "127.0.0.1:$port"
+member_start 2 --initial-cluster "$initial" --tls protected/node --secret-file secret
+members_elect || give_up 'the members elect a primary'
+vxc -q -e "127.0.0.1:${ports[0]}" user add viewer --grant operator --token-out viewer2
+other_member() { # FILTER [OPTION…]
+    curl -fsS --max-time "$hang_seconds" "${@:2}" "http://127.0.0.1:$port/v1/page" | jq -e ".members[1] | $1"
+}
+check "the node's certificate gets only the status" wait_until "$hang_seconds" \
+    other_member '.figures and .clients_error == "denied"'
+check "an operator's token also gets the connections" wait_until "$hang_seconds" \
+    other_member '.figures and (.clients | any(.user == "viewer"))' -u "any:$(cat viewer2)"
+check 'the token is dropped when its viewer has left' wait_until "$hang_seconds" \
+    other_member '.figures and .clients_error == "denied"'
 finish

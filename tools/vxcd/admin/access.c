@@ -59,7 +59,7 @@ static enum access_status authorize(const struct access *a, const struct access_
 {
     const struct vxc_visitor visitor = {
         .address = request->address, .shown = request->shown, .token = d->token};
-    const bool needs_operator = request->need == ACCESS_OPERATOR;
+    const bool needs_operator = request->need >= ACCESS_OPERATOR;
     const unsigned bit = VXC_LEVEL_BIT(needs_operator ? VXC_LEVEL_OPERATOR : VXC_LEVEL_MONITOR);
     struct vxc_visitor_identity identity;
     const int rv = vxc_visitor_authenticate(a->node, &visitor, &identity, &d->why);
@@ -75,7 +75,7 @@ static enum access_status authorize(const struct access *a, const struct access_
                             identity.user);
         return refuse(a, request, ACCESS_FORBIDDEN, identity.user, &d->why);
     }
-    d->is_authenticated = true;
+    d->is_authenticated = d->may_read_data = true;
     return ACCESS_GRANTED;
 }
 
@@ -86,23 +86,41 @@ static bool is_anonymous(const struct access_request *request, enum credentials_
            kind == CREDENTIALS_FOREIGN;
 }
 
+/* Why the request may come from a foreign web page, or NULL. A browser does not let that page read
+ * the response, but its size and timing would reveal which keys exist. */
+static const char *foreign_origin(const struct access *a, const struct access_request *request)
+{
+    const char *site = request->fetch_site;
+
+    if (request->need != ACCESS_OPEN && a->is_implicit && !names_loopback(request->host)) {
+        return "the Host header must be a loopback address, such as 127.0.0.1";
+    }
+    if (request->need == ACCESS_DATA && site != NULL && strcmp(site, "same-origin") != 0 &&
+        strcmp(site, "none") != 0) {
+        return "another web origin sent this request; open the web UI itself";
+    }
+    return NULL;
+}
+
 static enum access_status decide(const struct access *a, const struct access_request *request,
                                  struct access_decision *d)
 {
     const enum credentials_kind kind = request->authorization_count == 1
                                            ? credentials_parse(request->authorization, d->token)
                                            : CREDENTIALS_MALFORMED;
+    const bool is_implicit = a->is_implicit && !(request->need == ACCESS_DATA && a->protects_data);
+    const char *foreign = foreign_origin(a, request);
     bool has_state = false;
 
-    if (request->need != ACCESS_OPEN && a->is_implicit && !names_loopback(request->host)) {
-        (void)vxc_error_set(&d->why, VXC_EDENIED,
-                            "the Host header must be a loopback address, such as 127.0.0.1");
+    if (foreign != NULL) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED, "%s", foreign);
         return probe(a, &has_state, &(struct vxc_error){0}) == 0
                    ? refuse(a, request, ACCESS_FORBIDDEN, NULL, &d->why)
                    : ACCESS_FORBIDDEN;
     }
-    if (request->need == ACCESS_OPEN || (a->is_implicit && is_anonymous(request, kind))) {
+    if (request->need == ACCESS_OPEN || (is_implicit && is_anonymous(request, kind))) {
         d->token[0] = '\0';
+        d->may_read_data = !a->protects_data;
         return ACCESS_GRANTED;
     }
     if (probe(a, &has_state, &d->why) != 0) {

@@ -1,8 +1,9 @@
 /* Decides who may read what on the admin port. It knows no HTTP or TLS library.
  *
  * Probes are open. Everything else needs a certificate or a token, except on loopback without
- * --require-auth. Each request is authenticated anew, so a revocation also applies to open
- * connections. Every refusal is in the audit log. */
+ * --require-auth. Even there, application data needs them if the node's client port does. Each
+ * request is authenticated again, so a revocation also applies to open connections. Every refusal
+ * is in the audit log. */
 #ifndef VXC_TOOLS_VXCD_ACCESS_H
 #define VXC_TOOLS_VXCD_ACCESS_H
 
@@ -11,7 +12,12 @@
 #include "gateway/gateway.h"
 #include "vxc/node.h"
 
-enum access_need { ACCESS_OPEN, ACCESS_MONITOR, ACCESS_OPERATOR };
+enum access_need {
+    ACCESS_OPEN,
+    ACCESS_MONITOR,
+    ACCESS_OPERATOR,
+    ACCESS_DATA /* an operator, and no request that another web origin has caused */
+};
 
 /* HTTP statuses. */
 enum access_status {
@@ -23,7 +29,8 @@ enum access_status {
 
 struct access {
     struct vxc_node *node; /* borrowed */
-    bool is_implicit;      /* a request without credentials may read everything */
+    bool is_implicit;      /* a request without credentials is an operator's */
+    bool protects_data;    /* except for ACCESS_DATA */
 };
 
 /* All borrowed. */
@@ -32,6 +39,7 @@ struct access_request {
     const char *path;
     const char *address;                       /* of the peer, "HOST:PORT" */
     const char *host;                          /* the header; NULL = none */
+    const char *fetch_site;                    /* the same, of Sec-Fetch-Site */
     const char *authorization;                 /* the same */
     unsigned authorization_count;              /* of such headers */
     const struct vxc_certificate_shown *shown; /* NULL = no certificate */
@@ -40,6 +48,7 @@ struct access_request {
 struct access_decision {
     enum access_status status;
     bool is_authenticated;
+    bool may_read_data;           /* if an operator's request was granted */
     char token[CREDENTIALS_SIZE]; /* that it was granted by; "" = none */
     struct vxc_error why;         /* it was not */
 };

@@ -11,6 +11,7 @@
 #include "node/monitor/checks.h"
 #include "node/monitor/monitor.h"
 #include "node/monitor/probe.h"
+#include "node/node_internal.h"
 #include "page.h"
 #include "request.h"
 #include "server.h"
@@ -203,11 +204,47 @@ static unsigned write_page_data(struct admin *a, const struct request *request)
     if (!ask(a)) {
         return say_silent(a);
     }
-    if (!page_write_data(a->node, vxc_buffer_slice(&a->status), a->decision.token, &a->out)) {
+    const struct page_viewer viewer = {a->decision.token, a->decision.may_read_data};
+
+    if (!page_write_data(a->node, vxc_buffer_slice(&a->status), &viewer, &a->out)) {
         (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
         return say_silent(a);
     }
     return STATUS_OK;
+}
+
+static struct vxc_bytes argument(const struct request *request, const char *key)
+{
+    const struct vxc_slice value = request_argument(request, key);
+
+    return vxc_bytes(value.data, value.size);
+}
+
+/* One page of a list in the web UI, or one value. */
+static unsigned write_view(struct admin *a, const struct request *request)
+{
+    const struct page_arguments arguments = {.what = argument(request, "what"),
+                                             .namespace_name = argument(request, "namespace"),
+                                             .type = argument(request, "type"),
+                                             .name = argument(request, "name"),
+                                             .key = argument(request, "key"),
+                                             .prefix = argument(request, "prefix"),
+                                             .cursor = argument(request, "cursor")};
+
+    if (!ask(a)) {
+        return say_silent(a);
+    }
+    const int rv = page_write_view(a->node, &arguments, &a->out, &a->why);
+
+    if (rv == 0) {
+        return STATUS_OK;
+    }
+    a->type = plain;
+    say(a, a->why.text);
+    say(a, "\n");
+    return rv == VXC_EINVAL      ? STATUS_BAD_REQUEST
+           : rv == VXC_ENOTFOUND ? STATUS_NOT_FOUND
+                                 : STATUS_SERVICE_UNAVAILABLE;
 }
 
 static unsigned write_nothing(struct admin *a, const struct request *request)
@@ -230,6 +267,7 @@ static const struct page pages[] = {
     {"/v1/status", ACCESS_MONITOR, json, write_status},
     {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_page},
     {"/v1/page", ACCESS_OPERATOR, json, write_page_data},
+    {"/v1/view", ACCESS_DATA, json, write_view},
     {NULL, ACCESS_MONITOR, plain, write_nothing},
 };
 
@@ -253,6 +291,7 @@ static void answer(struct admin *a, const struct request *request, unsigned stat
     reply_add_header(request, "Content-Type", a->type);
     reply_add_header(request, "Cache-Control", "no-store");
     reply_add_header(request, "Content-Security-Policy", PAGE_POLICY);
+    reply_add_header(request, "Cross-Origin-Resource-Policy", "same-origin");
     reply_add_header(request, "Referrer-Policy", "no-referrer");
     reply_add_header(request, "X-Content-Type-Options", "nosniff");
     if (status == STATUS_METHOD_NOT_ALLOWED) {
@@ -273,6 +312,7 @@ static unsigned check_access(struct admin *a, const struct request *request,
                                    .path = request->path,
                                    .address = visitor_address(visitor),
                                    .host = request_header(request, "Host"),
+                                   .fetch_site = request_header(request, "Sec-Fetch-Site"),
                                    .authorization = request_header(request, "Authorization"),
                                    .authorization_count =
                                        request_header_count(request, "Authorization")};
@@ -335,8 +375,10 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
-        a->access = (struct access){
-            .node = node, .is_implicit = listen_is_local(address) && !config->require_auth};
+        a->access =
+            (struct access){.node = node,
+                            .is_implicit = listen_is_local(address) && !config->require_auth,
+                            .protects_data = vxc_node_refuses_anonymous(node)};
     }
     if (a != NULL && !listen_is_local(address)) {
         rv = https_create(config->tls, &a->https, err);

@@ -7,6 +7,7 @@
  *     GET /startupz    has it caught up with its cluster since it was started?
  *     GET /primaryz    is it the primary?
  *     GET /v1/status   the same as vxc status -o json
+ *     GET /            the web UI (page.h), with /v1/page and /v1/view
  *
  * It reads only. It has a thread of its own, and asks the node as probe.h says. So a node that
  * hangs is told within a second, and nothing that arrives here holds it up. */

@@ -1,12 +1,13 @@
 #include "page.h"
 
 #include "base/recent.h"
+#include "page_data.h"
 #include "page_figures.h"
 #include "page_files.h"
 #include "page_lists.h"
 #include "page_others.h"
-#include "page_search.h"
 #include "page_text.h"
+#include "tools/inspect/status_poll.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,13 +47,14 @@ void page_write_script(struct vxc_buffer *out)
 
 /* All members as this node knows them, each with what it says of itself. Member i becomes node i
  * of the diagnosis. */
-static json_t *members_json(const json_t *status, const char *token, struct survey *s)
+static json_t *members_json(const json_t *status, const struct page_viewer *viewer,
+                            struct survey *s)
 {
     struct vxc_diagnosis *d = &s->diagnosis;
     json_t *members = json_deep_copy(json_object_get(status, "members"));
     size_t own = s->own.member_count; /* unless it is a member */
 
-    page_others_look(members, (json_int_t)s->own.node_id, token, s->others, d->nodes);
+    page_others_add(members, s->own.node_id, viewer, s->others, d->nodes);
     for (size_t i = 0; i < s->own.member_count; i++) {
         d->nodes[i].id = s->own.members[i].id;
         d->nodes[i].address =
@@ -104,12 +106,46 @@ static json_t *events_json(void)
     return events;
 }
 
+/* NULL if this node is no member yet. */
+static json_t *own_member(const json_t *data, uint64_t id)
+{
+    json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(data, "members"), i, member)
+    {
+        if (vxc_status_number(member, "id") == id) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* Leaves what an anonymous viewer on loopback could read before the page showed data. */
+static void remove_client_details(json_t *value)
+{
+    const char *name;
+    json_t *child;
+    size_t i;
+
+    (void)json_object_del(value, "clients");
+    (void)json_object_del(value, "process");
+    json_object_foreach(value, name, child)
+    {
+        remove_client_details(child);
+    }
+    json_array_foreach(value, i, child)
+    {
+        remove_client_details(child);
+    }
+}
+
 static int append(const char *text, size_t size, void *data)
 {
     return vxc_buffer_append(data, text, size);
 }
 
-bool page_write_data(struct vxc_node *node, struct vxc_slice text, const char *token,
+bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct page_viewer *viewer,
                      struct vxc_buffer *out)
 {
     static const char *const fields[][2] = {
@@ -132,17 +168,50 @@ bool page_write_data(struct vxc_node *node, struct vxc_slice text, const char *t
         (void)json_object_set(data, fields[i][0], value != NULL ? value : json_null());
     }
     (void)json_object_set_new(data, "now_ms", json_integer(s->diagnosis.now_ms));
-    (void)json_object_set_new(data, "members", members_json(status, token, s));
+    (void)json_object_set_new(data, "members", members_json(status, viewer, s));
     vxc_diagnose(&s->diagnosis);
     page_add_diagnosis(data, &s->diagnosis);
     (void)json_object_set_new(data, "limits", limits_json(&s->own));
     (void)json_object_set_new(data, "events", events_json());
-    page_lists_add(node, status, data);
+    page_lists_add(node, data, own_member(data, s->own.node_id));
+    if (!viewer->may_read_data) {
+        remove_client_details(data);
+        page_put(data, "restricted", json_true());
+    }
     (void)json_dump_callback(data, append, out, JSON_COMPACT);
     json_decref(data);
     json_decref(status);
     free(s);
     return true;
+}
+
+int page_write_view(struct vxc_node *node, const struct page_arguments *arguments,
+                    struct vxc_buffer *out, struct vxc_error *err)
+{
+    static const struct {
+        const char *name;
+        int (*run)(struct page_query *query, const struct page_arguments *arguments);
+    } views[] = {{"nodes", page_list_nodes},     {"addresses", page_list_addresses},
+                 {"locks", page_list_locks},     {"namespaces", page_list_namespaces},
+                 {"objects", page_list_objects}, {"keys", page_list_keys},
+                 {"value", page_list_value}};
+    struct page_query query;
+
+    for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
+        if (page_is(arguments->what, views[i].name)) {
+            int rv = page_query_open(&query, node, PAGE_VIEW_MS, err);
+
+            rv = rv != 0 ? rv : views[i].run(&query, arguments);
+            if (rv == 0) {
+                (void)json_dump_callback(query.result, append, out, JSON_COMPACT);
+            }
+            page_query_close(&query);
+            return rv;
+        }
+    }
+    return vxc_error_set(
+        err, VXC_EINVAL,
+        "\"what\" must be nodes, addresses, locks, namespaces, objects, keys or value");
 }
 
 /* ---- birth and death ---- */
@@ -155,5 +224,4 @@ void page_begin(const char *tls)
 void page_end(void)
 {
     page_others_end();
-    page_search_end();
 }

@@ -1,15 +1,26 @@
-/* The page for people: three files that are part of the program (page/), and what they ask for once
- * a second. */
+/* The web UI: three files that are part of the program (page/), and the JSON that they request.
+ * The portable node includes this header, and has no jansson. */
 #ifndef VXC_TOOLS_VXCD_PAGE_H
 #define VXC_TOOLS_VXCD_PAGE_H
 
 #include "base/bytes.h"
+#include "vxc/client.h"
 #include "vxc/node.h"
 
 /* A browser loads the page's own files and asks this address, and does nothing else for it. */
 #define PAGE_POLICY                                                                                \
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " \
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+
+struct page_viewer {
+    const char *token; /* "" = none */
+    bool may_read_data;
+};
+
+/* The query string of a view. data is NULL for an absent argument. */
+struct page_arguments {
+    struct vxc_bytes what, namespace_name, type, name, key, prefix, cursor;
+};
 
 /* `tls`: the folder with the certificate of the node, by which it asks the other members; "" =
  * clear text. Once in a process, around all use of the page. */
@@ -20,9 +31,15 @@ void page_write(struct vxc_buffer *out);
 void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 
-/* Appends what the page shows as JSON. `text`: the node's current status. `token`: of the
- * viewer, "" = none. From one thread at a time. False: out of memory. */
-bool page_write_data(struct vxc_node *node, struct vxc_slice text, const char *token,
+/* Appends the JSON that the page polls. `text`: the node's current status. From one thread at a
+ * time. False: out of memory. */
+bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct page_viewer *viewer,
                      struct vxc_buffer *out);
+
+/* Appends one page of the list that arguments->what selects, as {"rows": […], "next": CURSOR}.
+ * VXC_EINVAL: invalid arguments; VXC_ENOTFOUND: no such namespace or key; any other error: the node
+ * could not respond. */
+int page_write_view(struct vxc_node *node, const struct page_arguments *arguments,
+                    struct vxc_buffer *out, struct vxc_error *err);
 
 #endif

@@ -1,5 +1,7 @@
 #include "page_figures.h"
 
+#include "page_text.h"
+
 /* Members of the status that the page takes as they are. */
 static const char *const names[] = {"version",
                                     "role",
@@ -68,11 +70,6 @@ static json_t *optional(int64_t number)
     return number < 0 ? json_null() : json_integer(number);
 }
 
-static void put(json_t *object, const char *name, json_t *value)
-{
-    (void)json_object_set_new(object, name, value); /* see take() */
-}
-
 void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
 {
     json_t *findings = json_array(), *lags = json_object(), *member;
@@ -87,15 +84,15 @@ void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
     }
     json_array_foreach(json_object_get(data, "members"), i, member)
     {
-        put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
-        put(member, "behind", optional(vxc_status_behind(d->topology.source, d->nodes[i].id)));
+        page_put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
+        page_put(member, "behind", optional(vxc_status_behind(d->topology.source, d->nodes[i].id)));
     }
     for (const struct vxc_site *s = d->topology.sites; s < d->topology.sites + d->topology.count;
          s++) {
-        put(lags, s->name,
-            json_pack("{s:o,s:b}", "lag_ms", optional((int64_t)s->lag_ms), "lagging",
-                      vxc_site_is_lagging(s)));
+        page_put(lags, s->name,
+                 json_pack("{s:o,s:b}", "lag_ms", optional((int64_t)s->lag_ms), "lagging",
+                           vxc_site_is_lagging(s)));
     }
-    put(data, "findings", findings);
-    put(data, "site_lags", lags);
+    page_put(data, "findings", findings);
+    page_put(data, "site_lags", lags);
 }

@@ -12,4 +12,5 @@
 PART(html, BYTES("index.html"));
 PART(css, BYTES("page.css") BYTES("lists.css") BYTES("phone.css"));
 PART(js, BYTES("text.js") BYTES("figures.js") BYTES("members.js") BYTES("sites.js")
-             BYTES("lists.js") BYTES("verdict.js") BYTES("page.js"));
+             BYTES("verdict.js") BYTES("views.js") BYTES("applications.js") BYTES("locks.js")
+                 BYTES("clients.js") BYTES("data.js") BYTES("page.js"));

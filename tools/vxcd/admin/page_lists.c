@@ -1,164 +1,218 @@
 #include "page_lists.h"
 
-#include "base/clock.h"
-#include "node/local/local_client.h"
-#include "page_lock.h"
-#include "page_search.h"
-#include "page_sessions.h"
+#include "client/payload.h"
+#include "page_records.h"
+#include "page_text.h"
+
+enum {
+    LOCK_REQUESTS_MAX = 3,      /* fewer than for other lists, because locks are polled */
+    SESSIONS_PER_REQUEST = 250, /* searched for nodes; each node costs two more requests */
+    CONSUMERS_MAX = 20,         /* nodes that are named per address */
+    NODE_INFO_MAX = 16384       /* bytes of a node's info that are parsed as JSON */
+};
 
 /* ---- locks ---- */
 
-/* A lock whose queue was asked for. The names lie in the replies. */
-struct asked {
-    size_t place; /* in the list */
-    int question;
-    struct vxc_bytes namespace_name, name;
-};
+enum { AWAITED, HELD, LOCK_PARTS };
 
-struct locks {
-    struct vxc_local_client *talk;
-    uint64_t until_ms;
-    json_t *list;
-    struct asked queues[PAGE_QUEUES_MAX];
-    int queues_count;
-};
-
-static int ask_locks(struct vxc_local_client *talk)
+static bool prepare_locks(struct page_query *q, const struct page_arguments *arguments,
+                          unsigned part, struct vxc_request *request)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_LOCK_LIST);
-
-    request.limit_rows = PAGE_LOCKS_MAX;
-    return vxc_local_client_request(talk, &request);
+    (void)q;
+    request->operation = VXC_CALL_LOCK_SEARCH;
+    request->what = part == AWAITED ? VXC_LOCKS_AWAITED : VXC_LOCKS_HELD;
+    page_set_prefix(request, arguments->prefix);
+    return true;
 }
 
-/* The connection has to be in the lock's namespace. */
-static void ask_queue(struct locks *l, struct vxc_bytes namespace_name, struct vxc_bytes name)
+static json_t *convert_lock(struct page_query *q, const struct page_arguments *arguments,
+                            unsigned part, struct vxc_bytes name, struct vxc_bytes record)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_LOCK_GET);
+    struct vxc_message m;
 
-    request.name = name;
-    if (l->queues_count < PAGE_QUEUES_MAX) {
-        l->queues[l->queues_count++] =
-            (struct asked){.place = json_array_size(l->list),
-                           .question = vxc_local_client_request(l->talk, &request),
-                           .namespace_name = namespace_name,
-                           .name = name};
+    (void)q;
+    if (!page_has_prefix(name, arguments->prefix) ||
+        vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(record), &m) != 0 ||
+        (part == HELD && m.lock_info.waiting > 0)) {
+        return NULL;
     }
+    return page_lock(&m.lock_info);
 }
 
-/* Takes the locks of one namespace, and asks for their queues. */
-static void take_locks(struct locks *l, struct vxc_bytes namespace_name,
-                       const struct vxc_reply *reply)
+int page_list_locks(struct page_query *q, const struct page_arguments *arguments)
 {
-    struct vxc_rows rows = reply->rows;
-    struct vxc_lock_record lock;
-    struct vxc_bytes name, record;
-    bool entered = false;
+    static const struct page_list list = {LOCK_PARTS, LOCK_REQUESTS_MAX, PAGE_ROWS_MAX,
+                                          prepare_locks, convert_lock};
 
-    while (json_array_size(l->list) < PAGE_LOCKS_MAX && vxc_rows_next(&rows, &name, &record)) {
-        if (vxc_lock_record_read(record, &lock) != 0) {
-            continue;
+    return page_query_list(q, &list, arguments);
+}
+
+/* ---- nodes ---- */
+
+static bool prepare_nodes(struct page_query *q, const struct page_arguments *arguments,
+                          unsigned part, struct vxc_request *request)
+{
+    (void)q, (void)arguments, (void)part;
+    request->operation = VXC_CALL_SESSION_LIST;
+    request->limit_rows = SESSIONS_PER_REQUEST;
+    return true;
+}
+
+/* Also appends the namespace and id of the node to q->scratch. */
+static json_t *convert_node(struct page_query *q, const struct page_arguments *arguments,
+                            unsigned part, struct vxc_bytes id, struct vxc_bytes record)
+{
+    struct vxc_message m;
+    const struct vxc_msg_session_info *s = &m.session_info;
+
+    (void)part, (void)id;
+    if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) != 0 ||
+        s->node_id.size == 0) {
+        return NULL;
+    }
+    const struct vxc_bytes namespace_name =
+        vxc_bytes(s->namespace_name.data, s->namespace_name.size);
+
+    if ((arguments->namespace_name.data != NULL &&
+         !page_equal(namespace_name, arguments->namespace_name)) ||
+        vxc_buffer_put_bytes(&q->scratch, s->namespace_name) != 0 ||
+        vxc_buffer_put_bytes(&q->scratch, s->node_id) != 0) {
+        return NULL;
+    }
+    json_t *node = page_session(s);
+
+    page_add_ref(node, "namespace_ref", namespace_name);
+    page_add_ref(node, "ref", vxc_bytes(s->node_id.data, s->node_id.size));
+    return node;
+}
+
+/* The Vert.x manager stores {"host": …, "port": …}; other clients store anything. */
+static void add_event_bus(json_t *node, struct vxc_bytes info)
+{
+    json_t *json = info.size <= NODE_INFO_MAX ? json_loadb(info.data, info.size, 0, NULL) : NULL;
+
+    page_add_text(node, "bus_host", vxc_text(page_string(json, "host")));
+    page_add_number(node, "bus_port", (uint64_t)json_integer_value(json_object_get(json, "port")));
+    json_decref(json);
+}
+
+static struct vxc_bytes read_bytes(struct vxc_reader *reader)
+{
+    const struct vxc_slice bytes = vxc_reader_bytes(reader);
+
+    return vxc_bytes(bytes.data, bytes.size);
+}
+
+int page_list_nodes(struct page_query *q, const struct page_arguments *arguments)
+{
+    static const struct page_list list = {1, PAGE_REQUESTS_MAX, PAGE_ROWS_MAX, prepare_nodes,
+                                          convert_node};
+    int rv = page_query_list(q, &list, arguments);
+    struct vxc_reader names = vxc_reader(vxc_buffer_slice(&q->scratch));
+
+    for (size_t done = 0; rv == 0 && done < json_array_size(q->rows);) {
+        int numbers[VXC_LOCAL_CLIENT_REQUESTS_MAX / 2];
+        size_t count = 0;
+
+        for (;
+             count < sizeof numbers / sizeof numbers[0] && done + count < json_array_size(q->rows);
+             count++) {
+            struct vxc_request request = vxc_request(VXC_CALL_NODE_GET);
+
+            /* A namespace cannot be removed while it has a session. */
+            (void)vxc_local_client_hello(q->client, vxc_text(""), read_bytes(&names));
+            request.key = read_bytes(&names);
+            numbers[count] = vxc_local_client_request(q->client, &request);
         }
-        if (lock.waiting > 0) {
-            if (!entered) {
-                (void)vxc_local_client_hello(l->talk, vxc_text(""), namespace_name);
-                entered = true;
-            }
-            ask_queue(l, namespace_name, name);
-        }
-        (void)json_array_append_new(l->list, page_lock(namespace_name, name, &lock));
-    }
-}
-
-/* Applications in namespaces of their own have locks there. */
-static void take_other_namespaces(struct locks *l, const struct vxc_reply *namespaces)
-{
-    struct vxc_bytes names[PAGE_NAMESPACES_MAX], name, none;
-    struct vxc_rows rows = namespaces->rows;
-    int questions[PAGE_NAMESPACES_MAX];
-    int count = 0;
-
-    while (count < PAGE_NAMESPACES_MAX && vxc_rows_next(&rows, &name, &none)) {
-        if (name.size > 0) {
-            (void)vxc_local_client_hello(l->talk, vxc_text(""), name);
-            names[count] = name;
-            questions[count++] = ask_locks(l->talk);
+        rv = page_query_await(q, numbers[0], NULL);
+        for (size_t i = 0; rv == 0 && i < count; i++) {
+            add_event_bus(json_array_get(q->rows, done++),
+                          vxc_local_client_reply(q->client, numbers[i])->value);
         }
     }
-    (void)vxc_local_client_wait(l->talk, l->until_ms);
-    for (int i = 0; i < count; i++) {
-        const struct vxc_reply *reply = vxc_local_client_reply(l->talk, questions[i]);
-        if (reply->code == 0) {
-            take_locks(l, names[i], reply);
+    return rv;
+}
+
+/* ---- addresses ---- */
+
+static bool prepare_addresses(struct page_query *q, const struct page_arguments *arguments,
+                              unsigned part, struct vxc_request *request)
+{
+    (void)q, (void)part;
+    request->operation = VXC_CALL_REGISTRATION_LIST;
+    page_set_prefix(request, arguments->prefix);
+    return true;
+}
+
+/* "nodes" counts the consumers of the first nodes, and "consumers" those of all. */
+static json_t *convert_address(struct page_query *q, const struct page_arguments *arguments,
+                               unsigned part, struct vxc_bytes address, struct vxc_bytes record)
+{
+    bool is_wanted = arguments->key.data == NULL;
+    struct vxc_slice node_id, registration;
+    struct vxc_list consumers;
+
+    (void)q, (void)part;
+    if (!page_has_prefix(address, arguments->prefix) ||
+        vxc_list_read_head(vxc_slice_of(record), &consumers.count, &consumers.raw) != 0) {
+        return NULL;
+    }
+    json_t *out = json_object(), *nodes = json_object();
+
+    page_add_text(out, "name", address);
+    page_add_number(out, "consumers", consumers.count);
+    page_put(out, "nodes", json_incref(nodes));
+    while (vxc_list_next_pair(&consumers, &node_id, &registration)) {
+        json_t *text = page_text(vxc_bytes(node_id.data, node_id.size));
+        const char *name = json_string_value(text);
+        const json_t *count = json_object_get(nodes, name);
+
+        is_wanted = is_wanted || vxc_slice_equal(node_id, vxc_slice_of(arguments->key));
+        if (count != NULL || json_object_size(nodes) < CONSUMERS_MAX) {
+            page_add_number(nodes, name, (uint64_t)json_integer_value(count) + 1);
         }
+        json_decref(text);
     }
+    json_decref(nodes);
+    if (!is_wanted) {
+        json_decref(out);
+        return NULL;
+    }
+    return out;
 }
 
-/* A lock may have changed hands since the list was made: what comes with the queue counts. */
-static void take_queues(struct locks *l)
+int page_list_addresses(struct page_query *q, const struct page_arguments *arguments)
 {
-    if (l->queues_count > 0) {
-        (void)vxc_local_client_wait(l->talk, l->until_ms);
-    }
-    for (int i = 0; i < l->queues_count; i++) {
-        const struct asked *q = &l->queues[i];
-        const struct vxc_reply *reply = vxc_local_client_reply(l->talk, q->question);
-        struct vxc_lock_record lock;
+    static const struct page_list list = {1, PAGE_REQUESTS_MAX, PAGE_ROWS_MAX, prepare_addresses,
+                                          convert_address};
+    const int rv = page_query_enter(q, arguments->namespace_name);
 
-        if (reply->found && vxc_lock_record_read(reply->value, &lock) == 0) {
-            (void)json_array_set_new(l->list, q->place,
-                                     page_lock(q->namespace_name, q->name, &lock));
-        }
-    }
+    return rv != 0 ? rv : page_query_list(q, &list, arguments);
 }
 
-/* `first` has the locks of the default namespace. */
-static json_t *locks_json(struct locks *l, const json_t *status, const struct vxc_reply *first,
-                          const struct vxc_reply *namespaces)
+/* ---- the lists of /v1/page ---- */
+
+void page_lists_add(struct vxc_node *node, json_t *data, json_t *member)
 {
-    const json_int_t total = json_integer_value(json_object_get(status, "locks"));
-    const json_int_t waiting = json_integer_value(json_object_get(status, "locks_waiting"));
-
-    l->list = json_array();
-    take_locks(l, vxc_bytes("", 0), first);
-    if (namespaces->code == 0 && (json_int_t)json_array_size(l->list) < total) {
-        take_other_namespaces(l, namespaces);
-    }
-    take_queues(l);
-    page_search_take(l->talk, first, (uint64_t)waiting, l->list);
-    return l->list;
-}
-
-/* ---- all of it ---- */
-
-void page_lists_add(struct vxc_node *node, const json_t *status, json_t *out)
-{
-    /* What has to be looked at is of most interest when clients have taken all connections. */
-    const struct vxc_connection_who who = {.takes_no_place = true};
-    struct vxc_request namespaces = vxc_request(VXC_CALL_NAMESPACE_LIST);
     const struct vxc_request sessions = page_sessions_request();
-    struct locks l = {.until_ms = vxc_clock_now_ms() + PAGE_LISTS_MS};
-    const struct vxc_reply *reply;
-    int first, second, third;
+    const struct vxc_request by_requests = page_clients_request(false);
+    const struct vxc_request by_bytes = page_clients_request(true);
+    struct page_query q;
+    struct vxc_error err;
 
-    l.talk = vxc_local_client_open(node, &who, NULL);
-    if (l.talk == NULL) {
-        return;
+    if (page_query_open(&q, node, PAGE_DATA_MS, &err) == 0) {
+        const int first = vxc_local_client_request(q.client, &by_requests);
+        const int second = vxc_local_client_request(q.client, &by_bytes);
+        const struct vxc_reply *reply;
+
+        if (page_query_call(&q, &sessions, &reply) == 0) {
+            page_put(data, "sessions", page_sessions(reply));
+        }
+        page_set_clients(member, vxc_local_client_reply(q.client, first));
+        page_merge_clients(member, vxc_local_client_reply(q.client, second));
+        if (page_list_locks(&q, &(struct page_arguments){0}) == 0) {
+            page_put(data, "locks", json_incref(q.rows));
+        }
     }
-    namespaces.limit_rows = PAGE_NAMESPACES_MAX + 1; /* the default one is among them */
-    first = vxc_local_client_request(l.talk, &sessions);
-    second = ask_locks(l.talk);
-    third = vxc_local_client_request(l.talk, &namespaces);
-    page_search_ask(l.talk);
-    (void)vxc_local_client_wait(l.talk, l.until_ms);
-    reply = vxc_local_client_reply(l.talk, first);
-    if (reply->code == 0) {
-        (void)json_object_set_new(out, "sessions", page_sessions(reply));
-    }
-    reply = vxc_local_client_reply(l.talk, second);
-    if (reply->code == 0) {
-        (void)json_object_set_new(
-            out, "locks", locks_json(&l, status, reply, vxc_local_client_reply(l.talk, third)));
-    }
-    vxc_local_client_close(l.talk);
+    page_query_close(&q);
 }

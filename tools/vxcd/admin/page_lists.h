@@ -1,21 +1,18 @@
-/* The lists of the page: locks with their queues, and sessions with what ends with them. Of each
- * the node gives one page, however many there are. */
+/* The web UI's lists of locks, application nodes and event bus addresses. */
 #ifndef VXC_TOOLS_VXCD_PAGE_LISTS_H
 #define VXC_TOOLS_VXCD_PAGE_LISTS_H
 
-#include "vxc/node.h"
+#include "page_query.h"
 
-#include <jansson.h>
+/* Adds "locks" and "sessions" to the page's `data`, and "clients" to this node's `member`, which
+ * may be NULL. A list that the node does not provide in time is omitted. */
+void page_lists_add(struct vxc_node *node, json_t *data, json_t *member);
 
-enum {
-    PAGE_LOCKS_MAX = 100,    /* more than that nobody reads */
-    PAGE_QUEUES_MAX = 16,    /* locks whose queue is shown by name */
-    PAGE_NAMESPACES_MAX = 8, /* whose locks are looked for when the first ones leave room */
-    PAGE_LISTS_MS = 250      /* the node has so long to answer all of it */
-};
-
-/* Adds "locks" and "sessions" to `out`. What the node does not answer in time is left out.
- * `status`: of the node. */
-void page_lists_add(struct vxc_node *node, const json_t *status, json_t *out);
+/* The held locks of all namespaces, first those with waiters. Arguments: prefix. */
+int page_list_locks(struct page_query *query, const struct page_arguments *arguments);
+/* The sessions that have a node entry. Arguments: namespace (absent = all). */
+int page_list_nodes(struct page_query *query, const struct page_arguments *arguments);
+/* Addresses with their consumers. Arguments: namespace, prefix, key (only this node's). */
+int page_list_addresses(struct page_query *query, const struct page_arguments *arguments);
 
 #endif

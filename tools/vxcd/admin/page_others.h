@@ -1,35 +1,33 @@
-/* What the other members say of themselves, for as long as somebody looks.
+/* Runs the status poller on a thread, while the web UI has viewers.
  *
- * Each is asked for its status by a client of its own, with the certificate of this node or,
- * without TLS, with the token of the last viewer that had one. The thread that does so begins with
- * the first look and ends PAGE_OTHERS_IDLE_MS after the last one: where no page is open nobody is
- * asked. Like the signals of vxcd it exists once in a process. */
+ * The thread starts with the first request for the page's data and exits PAGE_OTHERS_IDLE_MS after
+ * the last one. It connects to the other members with this node's certificate, and with the token
+ * of a current viewer if there is one. Like the signal handlers, it exists once per process. */
 #ifndef VXC_TOOLS_VXCD_PAGE_OTHERS_H
 #define VXC_TOOLS_VXCD_PAGE_OTHERS_H
 
 #include "node/diagnosis/diagnosis.h"
+#include "page_query.h"
 
 #include <jansson.h>
 
 enum {
-    PAGE_OTHERS_MAX = 16,       /* members of the largest cluster */
-    PAGE_OTHERS_PACE_MS = 500,  /* so old may an answer be before the member is asked again */
-    PAGE_OTHERS_ANSWER_MS = 60, /* a look waits so long for members that answered the last time */
-    PAGE_OTHERS_PATIENCE_MS = 1500, /* so long a member has to answer */
-    PAGE_OTHERS_FRESH_MS = 3000,    /* older answers are not shown */
-    PAGE_OTHERS_IDLE_MS = 5000
+    PAGE_OTHERS_PACE_MS = 500,     /* minimum interval between two polls of a member */
+    PAGE_OTHERS_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
+    PAGE_OTHERS_TIMEOUT_MS = 1500, /* of each request */
+    PAGE_OTHERS_FRESH_MS = 3000,   /* older responses are not shown */
+    PAGE_OTHERS_IDLE_MS = 5000     /* several of the page's intervals */
 };
 
-/* `tls`: the folder of the node's certificate; "" = clear text. Copied. Where nodes do not have the
- * usual name in theirs, VERTX_CLUSTER_TLS_NAME says which, as for any client. */
+/* `tls` is the directory of the node's certificate, or "" for plaintext; it is copied. As for any
+ * client, VERTX_CLUSTER_TLS_NAME overrides the name that the members' certificates must have. */
 void page_others_begin(const char *tls);
-void page_others_end(void); /* waits for the thread */
+void page_others_end(void); /* joins the thread */
 
-/* Adds to each member of `members`, which have "id" and "address", what it answered last as
- * "figures" (page_figures.h), or "why" there are none; to the primary also its "sessions". `own`:
- * the id of this node, which is left out. `token`: of the viewer, "" = none. From one thread at a
- * time. For member i, a current response is also copied to statuses[i] and set in nodes[i]. */
-void page_others_look(json_t *members, json_int_t own, const char *token,
-                      struct vxc_status *statuses, struct vxc_observation *nodes);
+/* Adds to each of `members` except node `own` its "figures" (page_figures.h) and "clients"
+ * (page_records.h), or "why" it has none; and to the primary its "sessions". For member i, a
+ * current status is also copied to statuses[i] and set in nodes[i]. From one thread at a time. */
+void page_others_add(json_t *members, uint64_t own, const struct page_viewer *viewer,
+                     struct vxc_status *statuses, struct vxc_observation *nodes);
 
 #endif

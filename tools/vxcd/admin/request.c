@@ -112,6 +112,19 @@ bool request_has_argument(const struct request *r, const char *key, const char *
     return false;
 }
 
+struct vxc_slice request_argument(const struct request *r, const char *key)
+{
+    size_t count;
+    const struct part *parts = parts_of(r, &count);
+
+    for (size_t i = 1; i < count; i += 2) {
+        if (strcmp(parts[i].text, key) == 0) {
+            return vxc_slice(parts[i + 1].text, parts[i + 1].size);
+        }
+    }
+    return vxc_slice(NULL, 0);
+}
+
 /* ---- life cycle ---- */
 
 static const struct request_refusal *check_form(const struct request *r)

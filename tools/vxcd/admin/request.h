@@ -41,6 +41,8 @@ unsigned request_header_count(const struct request *request, const char *name);
 /* Does the query have this key, in any case and with or without a value? */
 bool request_has_flag(const struct request *request, const char *key);
 bool request_has_argument(const struct request *request, const char *key, const char *value);
+/* The first value of this key, decoded and borrowed; data is NULL if there is none. */
+struct vxc_slice request_argument(const struct request *request, const char *key);
 
 void reply_add_header(const struct request *request, const char *name, const char *value);
 /* Copies the body. Afterward only request_deinit() may be called. */

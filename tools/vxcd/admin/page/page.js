@@ -32,8 +32,9 @@ function show(data) {
     const own = members.find((m) => m.id === data.node_id);
     const sites = sitesOf(data, members);
     const backup = backupOf(data);
-    const locks = locksOf(data);
-    const now = Math.max(...members.map((m) => m.figures?.cluster_time_ms ?? 0)); // the primary's clock
+    data.cluster_ms = Math.max(...members.map((m) => m.figures?.cluster_time_ms ?? 0)); // the primary's clock
+    const epochMs = data.now_ms - data.cluster_ms;
+    if (Math.abs(epochMs - clusterEpochMs) > 5000) clusterEpochMs = epochMs; // or dates would flicker
     const among = sites.length > 0 ? "in site " + own?.site : "of " + members.length;
     say("who", `node ${data.node_id} ${among}, ${own?.address ?? ""}`);
     showVerdict(bannerOf(data));
@@ -42,10 +43,9 @@ function show(data) {
     showBackup(backup);
     showSites(data, sites);
     showMembers(data, members, sites.length > 0);
-    showLocks(data, locks, now);
-    showSessions(data, locks);
     showEvents(data);
     reach();
+    updateView(data);
 }
 
 function showLife(look, text) {
@@ -105,4 +105,5 @@ document.addEventListener("visibilitychange", () => {
 
 addEventListener("resize", reach);
 remember();
+openView();
 ask();

@@ -56,6 +56,39 @@ function name(text) {
     return shown;
 }
 
+const sub = (...parts) => make("span", "sub", ...parts);
+
+/* Cluster time does not count from 1970, so the date is an estimate from the node's clock. */
+let clusterEpochMs = 0;
+const dateOf = (ms) => new Date(Math.min(clusterEpochMs + ms, 8e15)).toISOString().replace(/T(.{5}).*/, " $1 UTC");
+
+/* "1 h 29 min" */
+function longDuration(ms) {
+    const [size] = UNITS.find(([size]) => ms >= size) ?? [1e3];
+    const next = UNITS.find(([smaller]) => smaller < size)?.[0];
+    return duration(ms) + (ms % size >= next ? " " + duration(ms % size) : "");
+}
+
+const namespaceName = (text) => (text ? name(text) : make("em", "", "default"));
+
+/* A table cell whose nodes are rebuilt when `value` changes. */
+const cell = (value, nodes) => [JSON.stringify(value), nodes];
+
+/* The program, host and pid of a client. One of an older release has only a name. */
+function who({ process: p, owner, name: clientName, node, session }, withName) {
+    const fallback = owner || clientName || node;
+    if (!p) return [fallback ? name(fallback) : session ? "session " + session : "unnamed"];
+    const alias = withName && clientName && clientName !== p.program ? make("small", "", " ", name(clientName)) : "";
+    const where = sub(name(p.host ?? ""), p.pid ? ` pid\u00a0${p.pid}` : "");
+    return [make("b", "", name(p.program ?? "?")), alias, " ", where];
+}
+
+/* Replaces the contents of an element with text and nodes; empty parts are skipped. */
+function setNote(id, ...parts) {
+    const next = make("p", "", ...parts.filter(Boolean));
+    if (at(id).innerHTML !== next.innerHTML) at(id).replaceChildren(...next.childNodes);
+}
+
 function say(id, text) {
     const element = typeof id === "string" ? at(id) : id;
     if (element.textContent !== text) element.textContent = text;
@@ -63,13 +96,24 @@ function say(id, text) {
 
 // ---- tables ----
 
+/* Explicit roles, because the layout for phones would remove the implicit ones. */
+const withRole = (role, element) => (element.setAttribute("role", role), element);
+
+for (const table of document.querySelectorAll("table")) {
+    const heads = table.dataset.columns.split("|").map((column) => {
+        const look = { "#": "number", "*": "wide" }[column[0]];
+        return withRole("columnheader", make("th", look, column.slice(look ? 1 : 0)));
+    });
+    const head = make("thead", "", withRole("row", make("tr", "", ...heads)));
+    withRole("table", table).append(withRole("rowgroup", head), withRole("rowgroup", make("tbody")));
+    table.hidden = true;
+}
+
 function newRow(table, key) {
-    const row = make("tr");
+    const row = withRole("row", make("tr"));
     row.key = key;
-    row.setAttribute("role", "row");
     for (const label of table.tHead.rows[0].cells) {
-        const cell = make("td", label.className);
-        cell.setAttribute("role", "cell");
+        const cell = withRole("cell", make("td", label.className));
         cell.label = label.textContent;
         row.append(cell);
     }
@@ -102,8 +146,7 @@ function fill(id, rows) {
 
 /* What scrolls in itself has a place in the order of the keyboard, and nothing else has. */
 function reach() {
-    for (const box of document.querySelectorAll(".long, #events")) {
-        if (box.scrollHeight > box.clientHeight + 1) box.tabIndex = 0;
-        else box.removeAttribute("tabindex");
-    }
+    const box = at("events");
+    if (box.scrollHeight > box.clientHeight + 1) box.tabIndex = 0;
+    else box.removeAttribute("tabindex");
 }

@@ -1,0 +1,127 @@
+/* The data view: namespaces, then their objects, then the keys of one. The node decodes keys and values. */
+
+const SORTED_MAX = 10000; // rows that are fetched to find the largest ones
+const SORTED_REQUESTS_MAX = 20;
+
+const levelOf = (route) => (route.namespace === undefined ? "namespaces" : route.name ? "keys" : "objects");
+
+/* A name that is too long for a URL has no ref. */
+const refLink = (row, route, text) => (row.ref === undefined ? text : link(route, text));
+
+function sizeCell(size = 0, largest) {
+    return cell(size, () => {
+        const bar = make("span", "bar");
+        bar.style.width = (140 * size) / (largest || 1) + "px";
+        return [bar, make("span", "size", bytes(size))];
+    });
+}
+
+// ---- values ----
+
+function valueNodes({ rows, more }) {
+    const lines = (text) => text.split(/(\n)/).map((line) => (line === "\n" ? line : name(line)));
+    const nodes = rows.flatMap((value) => [sub(value.type), make("pre", "", ...lines(value.text))]);
+    return more ? [...nodes, sub("Only the first values are shown.")] : nodes;
+}
+
+/* Nothing else requests a value. */
+function valueCell(parameters) {
+    return cell(0, () => {
+        const button = make("button", "", "Show value");
+        const value = make("div");
+        button.addEventListener("click", async () => {
+            const isShown = value.hasChildNodes();
+            const failure = (error) => [sub(capitalized(error.message) + ".")];
+            const nodes = isShown ? [] : await fetchView({ what: "value", ...parameters }).then(valueNodes, failure);
+            value.replaceChildren(...nodes);
+            button.textContent = isShown ? "Show value" : "Hide";
+        });
+        return [value, button];
+    });
+}
+
+// ---- tables ----
+
+function sumByName(rows) {
+    const sums = new Map();
+    for (const row of rows) {
+        const sum = sums.get(row.ref ?? row.name) ?? { ...row, objects: 0, entries: 0, bytes: 0 };
+        for (const field of ["objects", "entries", "bytes"]) sum[field] += row[field] ?? 0;
+        sums.set(row.ref ?? row.name, sum);
+    }
+    return [...sums.values()];
+}
+
+const namespaceCells = (n, largest) => [
+    cell(0, () => [refLink(n, { namespace: n.ref }, namespaceName(n.name))]),
+    number(n.objects),
+    number(n.entries),
+    sizeCell(n.bytes, largest),
+];
+
+function objectCells(o, largest, { namespace }) {
+    const target = { namespace, type: o.type, name: o.ref };
+    const label = name(o.name ?? "");
+    if (o.type === "counter") return [cell(0, () => [label]), o.type, "", "", o.ref ? valueCell(target) : ""];
+    const sizes = [number(o.entries ?? 0), sizeCell(o.bytes, largest)];
+    return [cell(0, () => [refLink(o, target, label)]), o.type, ...sizes, ""];
+}
+
+function keyCells(k, now, { namespace, type, name: object }) {
+    const key = cell(0, () => [name(k.text), sub(k.type)]);
+    const value =
+        k.ref === undefined ? "The key is too long." : valueCell({ namespace, type, name: object, key: k.ref });
+    const left = k.expires_ms > now ? "in " + longDuration(k.expires_ms - now) : "expired";
+    const expiry = k.expires_ms ? cell(left, () => [left, sub(dateOf(k.expires_ms))]) : "never";
+    return { map: [key, expiry, bytes(k.bytes ?? 0), value], multimap: [key, value], set: [key] }[type];
+}
+
+function showKeys({ rows, next }, data, route) {
+    fill(
+        route.type + "-keys",
+        rows.map((k, i) => ({ key: i, cells: keyCells(k, data.cluster_ms, route) })),
+    );
+    setNote("data-note", rows.length === 0 && emptyNote("keys", route, next), ...pageLinks(route, next));
+}
+
+function showLargest({ rows, next }, level, route) {
+    const cellsOf = level === "namespaces" ? namespaceCells : objectCells;
+    fill(
+        level,
+        rows.slice(0, ROWS_MAX).map((row, i) => ({ key: i, cells: cellsOf(row, rows[0].bytes, route) })),
+    );
+    setNote(
+        "data-note",
+        rows.length === 0 && emptyNote(level, route, next),
+        rows.length > ROWS_MAX && `The ${ROWS_MAX} largest of ${number(rows.length)} are shown. Search for others. `,
+        (next || route.cursor) && "The list is too long for one page, so this page has only a part of the data. ",
+        ...pageLinks(route, next),
+    );
+}
+
+views.data = {
+    open(route) {
+        const level = levelOf(route);
+        const parts = [
+            [{}, "Namespaces"],
+            [{ namespace: route.namespace }, namespaceName(plain(route.namespace))],
+            [route, name(plain(route.name))],
+        ].slice(0, ["namespaces", "objects", "keys"].indexOf(level) + 1);
+        const last = parts.pop()[1];
+        const type = level === "keys" && make("small", "", " " + plain(route.type));
+        setNote("path", ...parts.flatMap((part) => [link(...part), " / "]), last, type);
+        labelSearch(at("path").nextElementSibling, level === "keys" ? "Key" : "Name");
+    },
+    async load(route) {
+        const what = levelOf(route);
+        if (what === "keys") return collect({ what, ...route });
+        const { rows, next } = await collect({ what, ...route }, SORTED_MAX, SORTED_REQUESTS_MAX);
+        const all = what === "namespaces" ? sumByName(rows) : rows;
+        return { rows: all.sort((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0)), next };
+    },
+    show(state, data, route) {
+        const level = levelOf(route);
+        if (level === "keys") showKeys(state, data, route);
+        else showLargest(state, level, route);
+    },
+};

@@ -1,0 +1,242 @@
+#include "page_data.h"
+
+#include "client/payload.h"
+#include "page_text.h"
+#include "tools/inspect/value.h"
+#include "wire/message.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum {
+    SORTED_ROWS_MAX = 1000, /* per response, of the lists that the browser sorts by size */
+    VALUE_TEXT_MAX = 65536, /* bytes of text per response: the rest is for vxc */
+    EXPIRY_SIZE = 8         /* bytes before the value in VXC_ROWS_TIMED_ENTRIES */
+};
+
+enum { MAP, SET, MULTIMAP, COUNTER, TYPES };
+
+static const struct {
+    const char *name;
+    int list, scan, get; /* 0 = the type has no such operation */
+} types[TYPES] = {
+    {"map", VXC_CALL_MAP_LIST, VXC_CALL_MAP_SCAN, VXC_CALL_MAP_GET},
+    {"set", VXC_CALL_SET_LIST, VXC_CALL_SET_SCAN, 0},
+    {"multimap", VXC_CALL_MULTIMAP_LIST, VXC_CALL_MULTIMAP_SCAN, VXC_CALL_MULTIMAP_GET},
+    {"counter", VXC_CALL_COUNTER_LIST, 0, VXC_CALL_COUNTER_GET}};
+
+/* TYPES if it is unknown. */
+static int type_of(const struct page_arguments *arguments)
+{
+    int type = 0;
+
+    while (type < TYPES && !page_is(arguments->type, types[type].name)) {
+        type++;
+    }
+    return type;
+}
+
+/* ---- namespaces ---- */
+
+static bool prepare_usage(struct page_query *q, const struct page_arguments *arguments,
+                          unsigned part, struct vxc_request *request)
+{
+    (void)q, (void)arguments, (void)part;
+    request->operation = VXC_CALL_NAMESPACE_USAGE;
+    return true;
+}
+
+static json_t *named_row(struct vxc_bytes name)
+{
+    json_t *row = json_object();
+
+    page_add_text(row, "name", name);
+    page_add_ref(row, "ref", name);
+    return row;
+}
+
+static json_t *convert_usage(struct page_query *q, const struct page_arguments *arguments,
+                             unsigned part, struct vxc_bytes name, struct vxc_bytes record)
+{
+    struct vxc_message m;
+
+    (void)q, (void)part;
+    if (!page_has_prefix(name, arguments->prefix) ||
+        vxc_message_decode(VXC_KIND_USAGE_INFO, vxc_slice_of(record), &m) != 0) {
+        return NULL;
+    }
+    json_t *row = named_row(name);
+
+    page_add_number(row, "objects", m.usage_info.objects);
+    page_add_number(row, "entries", m.usage_info.entries);
+    page_add_number(row, "bytes", m.usage_info.bytes);
+    return row;
+}
+
+int page_list_namespaces(struct page_query *q, const struct page_arguments *arguments)
+{
+    static const struct page_list list = {1, PAGE_REQUESTS_MAX, SORTED_ROWS_MAX, prepare_usage,
+                                          convert_usage};
+
+    return page_query_list(q, &list, arguments);
+}
+
+/* ---- objects ---- */
+
+static bool prepare_objects(struct page_query *q, const struct page_arguments *arguments,
+                            unsigned type, struct vxc_request *request)
+{
+    (void)q;
+    request->operation = types[type].list;
+    page_set_prefix(request, arguments->prefix);
+    return true;
+}
+
+static json_t *convert_object(struct page_query *q, const struct page_arguments *arguments,
+                              unsigned type, struct vxc_bytes name, struct vxc_bytes sizes)
+{
+    (void)q;
+    if (!page_has_prefix(name, arguments->prefix)) {
+        return NULL;
+    }
+    json_t *row = named_row(name);
+
+    page_add_text(row, "type", vxc_text(types[type].name));
+    if (type != COUNTER) {
+        struct vxc_reader reader = vxc_reader(vxc_slice_of(sizes));
+
+        page_add_number(row, "entries", vxc_reader_u64(&reader));
+        page_add_number(row, "bytes", vxc_reader_u64(&reader));
+    }
+    return row;
+}
+
+int page_list_objects(struct page_query *q, const struct page_arguments *arguments)
+{
+    static const struct page_list list = {TYPES, PAGE_REQUESTS_MAX, SORTED_ROWS_MAX,
+                                          prepare_objects, convert_object};
+    const int rv = page_query_enter(q, arguments->namespace_name);
+
+    return rv != 0 ? rv : page_query_list(q, &list, arguments);
+}
+
+/* ---- keys and values ---- */
+
+/* "type", and at most size_max bytes of "text". Untagged or malformed bytes are shown as stored. */
+static json_t *decoded(struct vxc_bytes stored, size_t size_max)
+{
+    const struct vxc_value value = vxc_value_parse(vxc_slice_of(stored));
+    char type[VXC_VALUE_TYPE_SIZE];
+    struct vxc_buffer text = {0};
+    json_t *row = json_object();
+
+    if (value.problem == NULL && vxc_value_text(&value, size_max, &text) == 0) {
+        page_put(row, "text", page_text_up_to(vxc_bytes(text.data, text.size), SIZE_MAX));
+    } else {
+        page_put(row, "text", page_text_up_to(stored, size_max));
+    }
+    page_add_text(row, "type", vxc_text(vxc_value_type(&value, type)));
+    vxc_buffer_free(&text);
+    return row;
+}
+
+/* Part 0 finds the keys that start with the prefix as typed, and each further part those that have
+ * it after one type tag. q->scratch holds the prefix of the current part. */
+static bool prepare_keys(struct page_query *q, const struct page_arguments *arguments,
+                         unsigned part, struct vxc_request *request)
+{
+    const int type = type_of(arguments);
+
+    vxc_buffer_clear(&q->scratch);
+    if ((part > 0 && (vxc_buffer_put_u8(&q->scratch, (uint8_t)VXC_VALUE_KEY_TAGS[part - 1]) != 0 ||
+                      vxc_buffer_put_u8(&q->scratch, ':') != 0)) ||
+        vxc_buffer_append(&q->scratch, arguments->prefix.data, arguments->prefix.size) != 0) {
+        return false;
+    }
+    const struct vxc_bytes prefix = vxc_bytes(q->scratch.data, q->scratch.size);
+
+    request->operation = types[type].scan;
+    request->name = arguments->name;
+    request->what = type == MAP ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_KEYS;
+    page_set_prefix(request, prefix);
+    return part == 0 || !page_has_prefix(prefix, arguments->prefix); /* else part 0 has them */
+}
+
+static json_t *convert_key(struct page_query *q, const struct page_arguments *arguments,
+                           unsigned part, struct vxc_bytes key, struct vxc_bytes timed)
+{
+    (void)part;
+    if (!page_has_prefix(key, vxc_bytes(q->scratch.data, q->scratch.size))) {
+        return NULL;
+    }
+    json_t *row = decoded(key, PAGE_TEXT_MAX);
+
+    page_add_ref(row, "ref", key);
+    if (type_of(arguments) == MAP && timed.size >= EXPIRY_SIZE) {
+        page_add_number(row, "expires_ms", vxc_load_u64(timed.data));
+        page_add_number(row, "bytes", timed.size - EXPIRY_SIZE);
+    }
+    return row;
+}
+
+int page_list_keys(struct page_query *q, const struct page_arguments *arguments)
+{
+    static const struct page_list list = {sizeof VXC_VALUE_KEY_TAGS, PAGE_REQUESTS_MAX,
+                                          PAGE_ROWS_MAX, prepare_keys, convert_key};
+
+    if (type_of(arguments) >= COUNTER || arguments->name.size == 0) {
+        return vxc_error_set(q->err, VXC_EINVAL,
+                             "a list of keys needs a name, and the type map, set or multimap");
+    }
+    const int rv = page_query_enter(q, arguments->namespace_name);
+
+    return rv != 0 ? rv : page_query_list(q, &list, arguments);
+}
+
+static void add_values(struct page_query *q, int type, const struct vxc_reply *reply)
+{
+    struct vxc_rows rows = reply->rows;
+    struct vxc_bytes key, value;
+    char number[24];
+
+    if (type == MULTIMAP) {
+        const size_t size_max = VALUE_TEXT_MAX / (rows.count > 0 ? rows.count : 1);
+
+        while (vxc_rows_next(&rows, &key, &value)) {
+            (void)json_array_append_new(q->rows, decoded(value, size_max));
+        }
+        page_add_number(q->result, "more", reply->next.data != NULL);
+    } else if (reply->found && type == MAP) {
+        (void)json_array_append_new(q->rows, decoded(reply->value, VALUE_TEXT_MAX));
+    } else if (reply->found) {
+        (void)snprintf(number, sizeof number, "%" PRId64, reply->number);
+        (void)json_array_append_new(q->rows, json_pack("{s:s}", "text", number));
+    }
+}
+
+int page_list_value(struct page_query *q, const struct page_arguments *arguments)
+{
+    const int type = type_of(arguments);
+    const struct vxc_reply *reply;
+
+    if (type == TYPES || type == SET || arguments->name.size == 0 ||
+        (type != COUNTER && arguments->key.data == NULL)) {
+        return vxc_error_set(
+            q->err, VXC_EINVAL,
+            "a value needs a name, and the type counter, or map or multimap and a key");
+    }
+    struct vxc_request request = vxc_request(types[type].get);
+    int rv = page_query_enter(q, arguments->namespace_name);
+
+    request.name = arguments->name;
+    request.key = arguments->key;
+    request.limit_rows = PAGE_ROWS_MAX;
+    rv = rv != 0 ? rv : page_query_call(q, &request, &reply);
+    if (rv != 0) {
+        return rv;
+    }
+    add_values(q, type, reply);
+    return json_array_size(q->rows) > 0
+               ? 0
+               : vxc_error_set(q->err, VXC_ENOTFOUND, "not found: it has expired or was removed");
+}

@@ -1,0 +1,67 @@
+/* Reads the state of this node for one HTTP request of the web UI.
+ *
+ * All reads are stale reads, so they work on every member. The number of requests to the node and
+ * the size of each are limited, however much the node stores. */
+#ifndef VXC_TOOLS_VXCD_PAGE_QUERY_H
+#define VXC_TOOLS_VXCD_PAGE_QUERY_H
+
+#include "node/local/local_client.h"
+#include "page.h"
+
+#include <jansson.h>
+
+enum {
+    PAGE_DATA_MS = 250,      /* for the lists of /v1/page, which is polled every second */
+    PAGE_VIEW_MS = 1000,     /* for a view; health probes wait for the same thread */
+    PAGE_REQUESTS_MAX = 16,  /* the usual requests_max of a list: one per key type fits */
+    PAGE_READ_MAX = 1 << 20, /* bytes after which a list reads no further page */
+    PAGE_ROWS_MAX = 100      /* rows of a list that a person reads */
+};
+
+struct page_query {
+    json_t *result; /* an object with "rows" */
+    json_t *rows;
+    struct vxc_local_client *client;
+    uint64_t deadline_ms;
+    struct vxc_error *err;     /* describes each failure */
+    struct vxc_buffer scratch; /* for the view */
+};
+
+/* A list that concatenates the pages of one or more requests. */
+struct page_list {
+    unsigned parts;        /* the number of different requests */
+    unsigned requests_max; /* pages that are read from the node */
+    uint32_t rows_max;     /* no further page is read once there are this many rows */
+    /* Completes the request of a part. False skips the part. */
+    bool (*prepare)(struct page_query *query, const struct page_arguments *arguments, unsigned part,
+                    struct vxc_request *request);
+    /* A row of the node as JSON; NULL omits it. */
+    json_t *(*convert)(struct page_query *query, const struct page_arguments *arguments,
+                       unsigned part, struct vxc_bytes first, struct vxc_bytes second);
+};
+
+/* Close the query even if this fails. 0 or VXC_ENOMEM. */
+int page_query_open(struct page_query *query, struct vxc_node *node, uint64_t timeout_ms,
+                    struct vxc_error *err);
+void page_query_close(struct page_query *query);
+
+/* Sends the client's batch and waits for the reply to its request `number`. The batch's replies are
+ * valid until the next request. `reply` may be NULL. */
+int page_query_await(struct page_query *query, int number, const struct vxc_reply **reply);
+int page_query_call(struct page_query *query, const struct vxc_request *request,
+                    const struct vxc_reply **reply);
+
+/* Selects the namespace of later requests. VXC_ENOTFOUND if it does not exist. */
+int page_query_enter(struct page_query *query, struct vxc_bytes namespace_name);
+
+/* Appends the list to query->rows, from arguments->cursor. Sets "next" unless it is complete. */
+int page_query_list(struct page_query *query, const struct page_list *list,
+                    const struct page_arguments *arguments);
+
+/* Restricts a scan to a prefix. The node compares only the start of a long one. */
+void page_set_prefix(struct vxc_request *request, struct vxc_bytes prefix);
+bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
+bool page_equal(struct vxc_bytes a, struct vxc_bytes b);
+bool page_is(struct vxc_bytes argument, const char *text);
+
+#endif
