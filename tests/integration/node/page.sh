@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The page of a node in headless Chromium, with three members: a queue shrinks in its order, the primary is killed and
 # the page shows the next one, names of users stay text, axe finds nothing, and nobody else is asked for anything.
+# The other views answer their questions, also for hostile names and values (page/views.js).
 # Then the same page with two sites: healthy, lagging, without the active site, and after a failover.
 # CHROMIUM names a browser that is not on the path; pictures go to PAGE_PICTURES, if that is a folder.
 # shellcheck source=../../lib/node.sh

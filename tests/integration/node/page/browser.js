@@ -1,8 +1,10 @@
 /* What the tests of the web UI share: checks, and a browser that watches the page's requests and errors. */
 "use strict";
 
+const { spawn } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");
+const readline = require("node:readline");
 const { chromium } = require("playwright-core");
 
 const PATIENCE_MS = 60000;
@@ -25,6 +27,25 @@ function equal(actual, expected) {
     if (a !== b) throw new Error(`expected: ${b}\nactual:   ${a}`);
 }
 
+/* Runs clients.py. */
+class Clients {
+    constructor(member) {
+        this.process = spawn("python3", [path.join(__dirname, "clients.py"), `127.0.0.1:${member.port}`], {
+            stdio: ["pipe", "pipe", "inherit"],
+        });
+        this.answers = readline.createInterface({ input: this.process.stdout })[Symbol.asyncIterator]();
+    }
+
+    async tell(...command) {
+        this.process.stdin.write(JSON.stringify(command) + "\n");
+        if ((await this.answers.next()).done) throw new Error("the clients have ended at " + command);
+    }
+
+    end() {
+        this.process.stdin.end();
+    }
+}
+
 const strangers = []; // requests to anybody else
 const complaints = [];
 
@@ -36,6 +57,7 @@ async function open(browser, member) {
     });
     page.on("console", (message) => complaints.push(message.text()));
     page.on("pageerror", (error) => complaints.push(String(error)));
+    page.setDefaultTimeout(PATIENCE_MS);
     await page.goto(address(member));
     return page;
 }
@@ -44,6 +66,18 @@ const until = (page, condition, argument) =>
     page.waitForFunction(condition, argument, { timeout: PATIENCE_MS, polling: 20 });
 const says = (page, title) =>
     until(page, (text) => document.getElementById("verdict-title").textContent === text, title);
+
+/* Opens a fragment, and waits until the page has handled it. */
+const visit = (page, fragment) =>
+    page.evaluate(
+        (hash) =>
+            new Promise((resolve) => {
+                if (location.hash === hash) resolve();
+                addEventListener("hashchange", () => resolve(), { once: true });
+                location.hash = hash;
+            }),
+        fragment,
+    );
 
 async function picture(page, name) {
     const folder = process.env.PAGE_PICTURES;
@@ -68,11 +102,12 @@ async function accessibility(page, state) {
         await check(`axe finds nothing: ${state}, ${name}`, async () => {
             await page.emulateMedia({ colorScheme });
             await page.setViewportSize({ width, height: 900 });
+            await picture(page, `${state}-${name}`);
             await isAccessible(page);
             equal(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), true);
-            await picture(page, `${state}-${name}`);
         });
     }
+    await page.setViewportSize({ width: 1280, height: 900 });
 }
 
 /* Runs `test` with a browser, and sets the exit status. */
@@ -101,6 +136,7 @@ async function run(test) {
 }
 
 module.exports = {
+    Clients,
     PATIENCE_MS,
     accessibility,
     address,
@@ -113,4 +149,5 @@ module.exports = {
     says,
     strangers,
     until,
+    visit,
 };

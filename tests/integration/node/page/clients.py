@@ -2,6 +2,7 @@
 """Clients of a node, as page.js wants them: a command a line on standard input, each answered by "ok".
 
 ["session", NAME]       opens one
+["application", NAME, NAMESPACE, PID, ADDRESS…]  opens one for program NAME, which joins and consumes the addresses
 ["lock", NAME, LOCK]    its session waits for a lock; "ok" as soon as it is in the queue or holds it
 ["close", NAME]         its session ends, with all that it owns
 ["many", COUNT]         sessions hold COUNT locks, and COUNT others are open
@@ -26,6 +27,16 @@ class Clients:
     def session(self, name):
         self.connections[name] = wire.Connection(self.endpoint)
         self.connections[name].open_session(LEASE_MS, name)
+
+    def application(self, name, namespace, pid, *addresses):
+        connection = self.connections[name] = wire.Connection(self.endpoint)
+        connection.ask("hello", version_min=1, version_max=1, namespace_name=namespace, program=name, host="web-1",
+                       pid=pid)
+        connection.open_session(LEASE_MS, "vertx")
+        node = f"{pid:08}-0b7e-4c1d-9a52-6f3d8e2c1a47"
+        connection.ask("node_join", sequenced=True, node_id=node, info=json.dumps({"host": "10.0.0.7", "port": pid}))
+        for seq, address in enumerate(addresses):
+            connection.ask("registration_add", sequenced=True, address=address, node_id=node, seq=seq)
 
     def lock(self, name, lock):
         connection = self.connections[name]

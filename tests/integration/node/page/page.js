@@ -1,14 +1,13 @@
 /* Drives the browser for page.sh: page.js MEMBERS.json PRIMARY. Prints a line per check. */
 "use strict";
 
-const { execFileSync, spawn } = require("node:child_process");
+const { execFileSync } = require("node:child_process");
 const fs = require("node:fs");
-const path = require("node:path");
-const readline = require("node:readline");
 const { PATIENCE_MS, accessibility, address, check, complaints, drive, equal } = require("./browser.js");
-const { open, picture, says, strangers, until } = require("./browser.js");
+const { Clients, open, picture, says, strangers, until, visit } = require("./browser.js");
+const views = require("./views.js");
 
-const SIZE_MAX = 60000; // bytes of the page with its style and script
+const SIZE_MAX = 70000; // bytes of the page with its style and script
 const ANSWER_SIZE_MAX = 100000; // bytes once a second, however much there is
 
 const members = JSON.parse(fs.readFileSync(process.argv[2]));
@@ -17,26 +16,6 @@ const other = members.find((m) => m !== primary); // whose page is looked at
 
 function measure(name, value) {
     if (process.env.VXC_MEASUREMENTS) fs.appendFileSync(process.env.VXC_MEASUREMENTS, `${name} ${value}\n`);
-}
-
-// ---- clients ----
-
-class Clients {
-    constructor(member) {
-        this.process = spawn("python3", [path.join(__dirname, "clients.py"), `127.0.0.1:${member.port}`], {
-            stdio: ["pipe", "pipe", "inherit"],
-        });
-        this.answers = readline.createInterface({ input: this.process.stdout })[Symbol.asyncIterator]();
-    }
-
-    async tell(...command) {
-        this.process.stdin.write(JSON.stringify(command) + "\n");
-        if ((await this.answers.next()).done) throw new Error("the clients have ended at " + command);
-    }
-
-    end() {
-        this.process.stdin.end();
-    }
 }
 
 // ---- the browser ----
@@ -57,6 +36,7 @@ const queueIs = (page, holder, waiters) =>
 // ---- the checks ----
 
 async function locksAndNames(page, clients) {
+    await visit(page, "#/locks");
     await check("a queue is shown in its order, and shrinks so", async () => {
         for (const name of ["first", "second", "third", "fourth"]) {
             await clients.tell("session", name);
@@ -86,10 +66,11 @@ async function locksAndNames(page, clients) {
         equal(await page.title(), "The cluster is healthy – vertx-cluster");
         await clients.tell("close", markup);
     });
+    await visit(page, "#/");
 }
 
 async function size(page) {
-    await check("the page has less than 60 kB, and says what it may do", async () => {
+    await check("the page has less than 70 kB, and says what it may do", async () => {
         let total = 0;
         for (const file of ["", "page.css", "page.js"]) {
             const answer = await page.request.get(address(other) + file);
@@ -107,14 +88,12 @@ async function crowd(page) {
     const clients = new Clients(members.find((m) => id.startsWith("Node " + m.id)));
     await check("of 10,000 locks and sessions the first hundred are shown, and how many there are", async () => {
         await clients.tell("many", 10000);
-        await until(
-            page,
-            () =>
-                /^1\d\d of 10,0\d\d/.test(document.getElementById("locks-note").textContent) &&
-                /^1\d\d of 10,0\d\d/.test(document.getElementById("sessions-note").textContent),
-        );
-        equal(await page.locator("#locks tbody tr").count(), 100);
+        await visit(page, "#/clients");
+        await until(page, () => /^100 of 10,0\d\d/.test(document.getElementById("sessions-note").textContent));
         equal(await page.locator("#sessions tbody tr").count(), 100);
+        await visit(page, "#/locks");
+        await until(page, () => /^10,0\d\d held/.test(document.getElementById("locks-count").textContent));
+        equal(await page.locator("#locks tbody tr").count(), 100);
         const { length } = await (await page.request.get(address(other) + "v1/page")).body();
         if (length >= ANSWER_SIZE_MAX) throw new Error(length + " bytes a second");
     });
@@ -129,27 +108,31 @@ async function crowd(page) {
         );
         await clients.tell("close", "late");
         await until(page, () => !document.getElementById("locks").textContent.includes("lock-02999"));
+    });
+    await check("the other locks are on further pages, and a search finds them", async () => {
+        await page.getByRole("link", { name: "Next page" }).click();
+        await page.getByRole("cell", { name: "lock-00150" }).waitFor();
+        await page.getByRole("searchbox").fill("lock-0999");
+        await page.keyboard.press("Enter");
+        await page.getByRole("cell", { name: "lock-09999" }).waitFor();
+        equal(await page.locator("#locks tbody tr").count(), 10);
         clients.end();
     });
+    await visit(page, "#/");
 }
 
 async function keyboard(page) {
-    await check("the keyboard gets everywhere, and scrolls long lists", async () => {
+    await check("the keyboard reaches every view and link", async () => {
         const seen = [];
-        for (let i = 0; i < 7 && seen.at(-1) !== "status"; i++) {
+        await page.reload();
+        for (let i = 0; i < 10 && seen.at(-1) !== "v1/status"; i++) {
             await page.keyboard.press("Tab");
-            seen.push(
-                await page.evaluate(
-                    () => document.activeElement.firstElementChild?.id || document.activeElement.textContent,
-                ),
-            );
-            if (seen.at(-1) === "locks") await page.keyboard.press("End");
+            seen.push(await page.evaluate(() => document.activeElement.getAttribute("href")));
         }
         equal(
-            seen.filter((name) => name.length < 10),
-            ["locks", "sessions", "metrics", "readiness", "status"],
+            seen.filter(Boolean).join(" "),
+            "#/ #/applications #/locks #/clients #/data metrics readyz?verbose v1/status",
         );
-        await until(page, () => document.getElementById("locks").parentElement.scrollTop > 0);
     });
 }
 
@@ -237,6 +220,9 @@ async function silence(page) {
         process.kill(other.pid, "SIGKILL");
         await says(page, "This node is not responding");
         await picture(page, "silent");
+        await visit(page, "#/data");
+        equal(await page.getByText("This node is not responding").isVisible(), true);
+        await page.getByText("Cannot load this view: the node is not responding.").waitFor();
     });
 }
 
@@ -253,6 +239,7 @@ async function main(browser) {
     await tenantLimit(page);
     await locksAndNames(page, clients);
     await accessibility(page, "well");
+    await views(browser, other, primary, clients);
     clients.end();
     await failover(page);
     await accessibility(page, "trouble");
