@@ -71,6 +71,30 @@ primary() {
     holds 'all(.members[] | select(.role == "backup"); .writes_per_second == 0)'
 }
 
+@test "the busiest process comes first, with all its connections" {
+    in_background vxc -n quiet node join idle
+    in_background vxc -n busy bench --op map-get --connections 3 --seconds 600 --keys 10
+    bench=$!
+    eventually_prints 0 "(.clients[0] | .pid == $bench and .connections >= 3 and .namespace == \"busy\" and
+        .requests_per_second > 0 and .bytes_per_second > .requests_per_second) and
+        ([.clients[].namespace] == [\"busy\", \"quiet\"])" vxc top --once -o json --every 100ms
+    eventually_prints 0 '[.clients[].namespace] == ["quiet"]' vxc top -n quiet --once -o json --every 100ms
+    exits 0 "$talk" "(pid $bench)" 'c' 'clients by traffic' 'q' -- vxc top --every 100ms
+    exits 0 vxc top --once --every 100ms
+    [[ $output != *CLIENT* && $output != *PROCESS* ]]
+    vxc -q user add ann --grant read:busy --token-out ann.token
+    eventually_prints 0 "[.clients[].pid] == [$bench]" vxc --token-file ann.token top -n busy --once -o json
+}
+
+@test "a contended lock is found behind 300 namespaces" {
+    seq -f '-n a-%g counter add c 1' 300 | vxc shell >/dev/null
+    in_background vxc -n z lock run last -- sleep 600
+    in_background vxc -n z lock run last -- sleep 600
+    eventually_prints 0 '[.locks[] | [.namespace, .name, .program]] == [["z", "last", "vxc"]]' \
+        vxc top --once -o json --every 100ms
+    for session in $(vxc session list | cut -f 1); do vxc session expire "$session" --yes || true; done
+}
+
 @test "a cluster at rest has no load: what top asks does not count" {
     eventually_prints 0 'all(.members[]; .writes_per_second == 0 and .reads_per_second <= 2)' \
         vxc top --once -o json --every 1s

@@ -32,7 +32,7 @@ vxc_layer(cli
         text/flat_json.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
-        top/top_screen.c top/top_view.c
+        top/top_clients.c top/top_screen.c top/top_view.c
         typed/guard.c typed/show.c typed/typed.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
         view/applications.c view/empty.c view/locks.c view/namespaces.c view/view.c

@@ -1,6 +1,7 @@
 /* top: all members at once, live. */
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/order.h"
 
 #include "fsm/command.h"
 #include "tools/vxc/cli.h"
@@ -17,9 +18,9 @@ enum {
     EVERY_MS = 1000,
     EVERY_MS_MIN = 100, /* more often than anybody can read */
     EVERY_MS_MAX = 3600000,
-    ONCE_MS = 500, /* between the two looks of --once, which rates need */
-    DRAW_MS = 300, /* who has not answered by then is drawn as he was */
-    FDS_MAX = VXC_STATUS_POLL_MAX + VXC_TOP_LISTS_FDS + 2, /* signals and keys */
+    ONCE_MS = 500,                     /* between the two looks of --once, which rates need */
+    DRAW_MS = 300,                     /* who has not answered by then is drawn as he was */
+    FDS_MAX = VXC_STATUS_POLL_MAX + 3, /* the lists, signals and keys */
 };
 
 struct top {
@@ -29,14 +30,37 @@ struct top {
     struct vxc_top_frame frame;
     uint64_t every_ms;
     enum vxc_top_order order;
+    enum vxc_top_client_order client_order;
+    struct vxc_buffer clients; /* struct vxc_top_client */
     bool paused, on_screen;
     uint64_t asked_ms;
 };
 
-static struct vxc_top_view view_of(const struct top *t)
+/* Valid until the next turn. */
+static struct vxc_top_view view_of(struct top *t)
 {
-    return (struct vxc_top_view){
-        .look = &t->look, .lists = t->lists, .order = t->order, .paused = t->paused};
+    const char *only = vxc_namespace_filter(t->cli);
+
+    vxc_buffer_clear(&t->clients);
+    vxc_top_clients_add(&t->clients, vxc_top_lists_connections(t->lists), only);
+    for (size_t i = 0; i < t->look.census.count; i++) {
+        const struct vxc_status_poll_row *m = &t->look.census.rows[i];
+        const struct vxc_top_history *history = m->data;
+
+        if (m->status != NULL && history != NULL) {
+            vxc_top_clients_add(&t->clients, &history->connections, only);
+        }
+    }
+    const size_t count = vxc_top_clients_rank(&t->clients, t->client_order);
+
+    return (struct vxc_top_view){.look = &t->look,
+                                 .lists = t->lists,
+                                 .order = t->order,
+                                 .clients = (const void *)t->clients.data,
+                                 .client_count = vxc_min_u64(count, VXC_TOP_ROWS_MAX),
+                                 .client_order = t->client_order,
+                                 .is_interactive = t->cli->out.terminal,
+                                 .paused = t->paused};
 }
 
 /* ---- looking ---- */
@@ -47,8 +71,8 @@ static void ask(struct top *t)
     const bool is_upgraded = primary == NULL || primary->parsed->state_format >= VXC_FORMAT_ACCESS;
 
     t->asked_ms = vxc_clock_now_ms();
-    vxc_top_look_ask(&t->look);
-    vxc_top_lists_ask(t->lists, t->order, is_upgraded);
+    vxc_top_look_ask(&t->look, t->client_order);
+    vxc_top_lists_ask(t->lists, t->order, t->client_order, is_upgraded);
 }
 
 /* Handles what has come; true when all have answered. */
@@ -70,7 +94,7 @@ static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, boo
     fds[0] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signals() : -1, .events = POLLIN};
     fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_keys() : -1, .events = POLLIN};
     count += vxc_status_poll_fds(&t->look.census, fds + count, &wait_ms);
-    count += vxc_top_lists_poll(t->lists, fds + count, &wait_ms);
+    fds[count++] = vxc_top_lists_poll(t->lists, &wait_ms);
     const bool any = poll(fds, count, (int)wait_ms) > 0;
     *signal = any && fds[0].revents != 0;
     *key = any && fds[1].revents != 0;
@@ -131,6 +155,10 @@ static bool take_key(struct top *t)
         case 's':
             t->order = (t->order + 1) % VXC_TOP_ORDERS_COUNT;
             t->asked_ms = 0; /* another order needs another list */
+            break;
+        case 'c':
+            t->client_order = (t->client_order + 1) % VXC_TOP_CLIENT_ORDERS_COUNT;
+            t->asked_ms = 0;
             break;
         case 27: /* the rest belongs to the key: an arrow, for one */
             return false;
@@ -277,16 +305,19 @@ static int run(struct vxc_cli *cli)
     vxc_status_poll_free(&t->look.census);
     vxc_top_lists_free(t->lists);
     vxc_buffer_free(&t->frame.text);
+    vxc_buffer_free(&t->clients);
     return rv;
 }
 
 const struct vxc_cli_command vxc_top_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "show a live view of members, contended locks and sessions",
+     .help = "show a live view of members, clients, contended locks and sessions",
      .details = "Shows the role, replication lag, fsync latency and request rates of every member. "
-                "An unresponsive member does not delay the others.\n"
-                "Keys: q quits, space pauses, s changes the order of the sessions. With -o json, "
+                "An unresponsive member does not delay the others. A terminal and JSON also show "
+                "the busiest client processes, from the 1,000 busiest connections of each member.\n"
+                "Keys: q quits, space pauses, c changes the order of the clients and s that of the "
+                "sessions. With -o json, "
                 "prints one object per refresh.",
      .example = "vxc top\n"
                 "vxc top --once -o json | jq '.members[].lag_entries'",
@@ -294,7 +325,7 @@ const struct vxc_cli_command vxc_top_commands[] = {
          {VXC_OPTION_ONCE, "print one sample and exit; exit 3 if there is no primary"},
          {VXC_OPTION_EVERY,
           "refresh interval, 100ms to 1h; default 1s (with --once: sampling time, default 500ms)"},
-         {VXC_OPTION_NAMESPACE, "show only the sessions and locks of this namespace"}),
+         {VXC_OPTION_NAMESPACE, "show only the clients, sessions and locks of this namespace"}),
      .options = VXC_OPTION_BIT(ONCE) | VXC_OPTION_BIT(EVERY),
      .run = run},
     {0},

@@ -16,9 +16,8 @@ static void put_number(json_t *object, const char *name, uint64_t number)
 }
 
 /* What is not UTF-8 is given as NAME64, as everywhere. */
-static void put_name(json_t *object, const char *name, const struct vxc_top_name *bytes)
+static void put_bytes(json_t *object, const char *name, struct vxc_slice slice)
 {
-    const struct vxc_slice slice = vxc_slice(bytes->data, bytes->size);
     struct vxc_buffer member = {0};
 
     if (vxc_buffer_put_u8(&member, '{') == VXC_OK &&
@@ -29,6 +28,18 @@ static void put_name(json_t *object, const char *name, const struct vxc_top_name
         json_decref(parsed);
     }
     vxc_buffer_free(&member);
+}
+
+static void put_name(json_t *object, const char *name, const struct vxc_top_name *bytes)
+{
+    put_bytes(object, name, vxc_slice(bytes->data, bytes->size));
+}
+
+static void put_process(json_t *object, struct vxc_process process)
+{
+    put_bytes(object, "program", process.program);
+    put_bytes(object, "host", process.host);
+    put_number(object, "pid", process.pid);
 }
 
 /* Null = not known. */
@@ -99,6 +110,7 @@ static json_t *locks_json(const struct vxc_top_page *page)
         put_name(lock, "owner", &l->owner);
         put_number(lock, "session", l->session);
         put_number(lock, "token", l->token);
+        put_process(lock, vxc_top_process_of(&l->process));
         (void)json_array_append_new(list, lock);
     }
     return list;
@@ -118,7 +130,32 @@ static json_t *sessions_json(const struct vxc_top_page *page)
         put_number(session, "idle_ms", s->idle_ms);
         put_number(session, "locks_held", s->locks_held);
         put_number(session, "locks_waiting", s->locks_waiting);
+        put_process(session, vxc_top_process_of(&s->process));
         (void)json_array_append_new(list, session);
+    }
+    return list;
+}
+
+static json_t *clients_json(const struct vxc_top_view *view)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < view->client_count; i++) {
+        const struct vxc_msg_connection_info *c = &view->clients[i].info;
+        json_t *client = json_object();
+
+        put_process(client, VXC_PROCESS_OF_FIELDS(c));
+        put_bytes(client, "name", c->client_name);
+        put_bytes(client, "address", c->address);
+        put_bytes(client, "user", c->user);
+        put_bytes(client, "namespace", c->namespace_name);
+        put_number(client, "connections", view->clients[i].connections);
+        put_number(client, "requests_per_second", c->requests_per_second);
+        put_number(client, "bytes_per_second", c->bytes_per_second);
+        put_number(client, "requests", c->requests);
+        put_number(client, "received_bytes", c->received_bytes);
+        put_number(client, "sent_bytes", c->sent_bytes);
+        (void)json_array_append_new(list, client);
     }
     return list;
 }
@@ -145,6 +182,7 @@ json_t *vxc_top_json(const struct vxc_top_view *view)
     put(object, "findings", vxc_findings_json(&view->look->diagnosis, VXC_NOTICE, VXC_CRITICAL));
     put(object, "locks", locks_json(page));
     put(object, "sessions", sessions_json(page));
+    put(object, "clients", clients_json(view));
     put(object, "lists_are_part", json_boolean(page->is_part));
     return object;
 }

@@ -1,60 +1,60 @@
 #include "tools/vxc/top/top_lists.h"
 
 #include "base/error.h"
+#include "base/right.h"
+#include "client/levels.h"
 #include "client/payload.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000, NAMES_MAX = 256 };
+enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000 };
 
 enum step {
     STEP_NONE,
-    STEP_FIND,       /* the only namespace, which entering would create */
-    STEP_SESSIONS,   /* of all namespaces; they say whether anybody waits for a lock */
-    STEP_NAMESPACES, /* their names */
-    STEP_LOCKS,      /* of places[place] */
-};
-
-/* A namespace whose locks are listed. They are listed in the one that a client says hello with, so
- * each has a client of its own. */
-struct place {
-    struct vxc_top_name name;
-    struct vxc_client *client;
-    bool waits; /* somebody did there at the last look */
+    STEP_FIND,     /* the only namespace, which entering would create */
+    STEP_SESSIONS, /* they show whether any lock has a waiter */
+    STEP_LOCKS,
+    STEP_OWN_LOCKS, /* a server before 0.5.0 lists only those of the client's namespace */
+    STEP_CONNECTIONS,
 };
 
 struct vxc_top_lists {
     char *endpoints;
-    const char *only; /* the one namespace to show, which is places[0] once found; NULL = all */
-    bool is_found;
+    const char *only; /* the one namespace to show; NULL = all */
+    bool is_found, is_entered;
     bool is_upgraded;
-    struct vxc_client *client; /* asks for sessions and namespaces */
+    struct vxc_client *client; /* in `only` once that is entered */
     uint64_t answers;
 
     enum step step;
     enum vxc_top_order order;
+    enum vxc_top_client_order client_order;
     bool anybody_waits;
-    struct vxc_top_name names[NAMES_MAX];
-    size_t names_count, names_from; /* where the next look goes on, when there are many */
-    struct place places[VXC_TOP_PLACES_MAX];
-    size_t places_count, place;
     size_t read; /* rows of this step */
     bool replied;
     int code;
     char why[160];
     struct vxc_top_page next, shown;
+    struct vxc_buffer connections;
 };
 
 /* ---- names ---- */
 
-static void take_name(struct vxc_top_name *name, struct vxc_bytes bytes)
+static void take_name(struct vxc_top_name *name, struct vxc_slice bytes)
 {
     name->cut = bytes.size > sizeof name->data;
     name->size = name->cut ? sizeof name->data : bytes.size;
     if (name->size > 0) {
         memcpy(name->data, bytes.data, name->size);
     }
+}
+
+static void take_process(struct vxc_top_process *to, struct vxc_process process)
+{
+    take_name(&to->program, process.program);
+    take_name(&to->host, process.host);
+    to->pid = process.pid;
 }
 
 static int compare_names(const struct vxc_top_name *a, const struct vxc_top_name *b)
@@ -125,60 +125,56 @@ static void keep_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
 
 /* ---- rows ---- */
 
-static bool is_only(const struct vxc_top_lists *l, struct vxc_bytes name)
+static bool is_only(const struct vxc_top_lists *l, struct vxc_slice name)
 {
-    return vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(l->only));
+    return vxc_slice_equal(name, vxc_slice_of_string(l->only));
 }
 
 static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
 {
-    struct vxc_session_record r;
+    struct vxc_message m;
+    const struct vxc_msg_session_info *r = &m.session_info;
     struct vxc_top_session s;
 
-    if (vxc_session_record_read(record, &r) != VXC_OK) {
-        return; /* of a release that says more than this one knows */
-    }
-    if (l->only != NULL && l->is_upgraded && !is_only(l, r.namespace_name)) {
+    if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) != VXC_OK ||
+        (l->only != NULL && l->is_upgraded && !is_only(l, r->namespace_name))) {
         return;
     }
-    s = (struct vxc_top_session){.id = r.session,
-                                 .idle_ms = r.idle_ms,
-                                 .locks_held = r.locks_held,
-                                 .locks_waiting = r.locks_waiting,
-                                 .connected = r.connected};
-    take_name(&s.name, r.name.size > 0 ? r.name : r.node_id);
-    take_name(&s.address, r.address);
+    s = (struct vxc_top_session){.id = r->session,
+                                 .idle_ms = r->idle_ms,
+                                 .locks_held = r->locks_held,
+                                 .locks_waiting = r->locks_waiting,
+                                 .connected = r->connected};
+    take_name(&s.name, r->name.size > 0 ? r->name : r->node_id);
+    take_name(&s.address, r->address);
+    take_process(&s.process, VXC_PROCESS_OF_FIELDS(r));
     keep_session(&l->next, &s, l->order);
     l->anybody_waits = l->anybody_waits || s.locks_waiting > 0;
 }
 
-static void take_namespace(struct vxc_top_lists *l, struct vxc_bytes name)
-{
-    if (l->names_count == NAMES_MAX || name.size > VXC_TOP_NAME_SIZE) {
-        l->next.is_part = true;
-    } else {
-        take_name(&l->names[l->names_count++], name);
-    }
-}
-
 static void take_lock(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_bytes record)
 {
-    struct place *place = &l->places[l->place];
-    struct vxc_lock_record r;
+    struct vxc_message m;
+    struct vxc_msg_lock_info *r = &m.lock_info;
     struct vxc_top_lock lock;
 
-    if (vxc_lock_record_read(record, &r) != VXC_OK || r.waiting == 0) {
+    if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(record), &m) != VXC_OK ||
+        r->waiting == 0) {
         return;
     }
-    lock = (struct vxc_top_lock){.session = r.session,
-                                 .token = r.token,
-                                 .waiting = r.waiting,
-                                 .held = r.held,
-                                 .place = place->name};
-    take_name(&lock.name, name);
-    take_name(&lock.owner, r.held ? r.owner : vxc_text(""));
+    if (l->step == STEP_OWN_LOCKS) {
+        r->namespace_name = vxc_slice_of(vxc_text(l->only));
+    }
+    if (l->only != NULL && !is_only(l, r->namespace_name)) {
+        return;
+    }
+    lock = (struct vxc_top_lock){
+        .session = r->session, .token = r->token, .waiting = r->waiting, .held = r->held};
+    take_name(&lock.name, vxc_slice_of(name));
+    take_name(&lock.place, r->namespace_name);
+    take_name(&lock.owner, r->owner);
+    take_process(&lock.process, VXC_PROCESS_OF_FIELDS(r));
     keep_lock(&l->next, &lock);
-    place->waits = true;
 }
 
 /* ---- asking ---- */
@@ -189,17 +185,18 @@ static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
 {
     static const int operations[] = {[STEP_FIND] = VXC_CALL_NAMESPACE_LIST,
                                      [STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
-                                     [STEP_NAMESPACES] = VXC_CALL_NAMESPACE_LIST,
-                                     [STEP_LOCKS] = VXC_CALL_LOCK_LIST};
-    struct vxc_request request = vxc_request(operations[l->step]);
-    const bool is_in_place = l->step == STEP_LOCKS || (l->step == STEP_SESSIONS && l->only != NULL);
-    struct vxc_client *client = is_in_place ? l->places[l->place].client : l->client;
+                                     [STEP_LOCKS] = VXC_CALL_LOCK_SEARCH,
+                                     [STEP_OWN_LOCKS] = VXC_CALL_LOCK_LIST};
+    struct vxc_request request = l->step == STEP_CONNECTIONS
+                                     ? vxc_top_clients_request(l->client_order)
+                                     : vxc_request(operations[l->step]);
 
+    request.what = l->step == STEP_LOCKS ? VXC_LOCKS_AWAITED : request.what;
     request.cursor = cursor;
     request.limit_rows = PAGE_ROWS;
     request.timeout_ms = PATIENCE_MS;
     l->replied = false;
-    l->code = vxc_client_submit(client, &request, l, on_page);
+    l->code = vxc_client_submit(l->client, &request, l, on_page);
     if (l->code != VXC_OK) {
         (void)snprintf(l->why, sizeof l->why, "%s", vxc_strerror(l->code));
         l->replied = true;
@@ -214,6 +211,10 @@ static void on_page(void *data, const struct vxc_reply *reply)
 
     l->replied = true;
     l->answers++;
+    if (l->step == STEP_CONNECTIONS) { /* the other lists are shown without them */
+        vxc_top_clients_keep(&l->connections, reply);
+        return;
+    }
     l->code = reply->code;
     if (reply->code != VXC_OK) {
         (void)snprintf(l->why, sizeof l->why, "%s", reply->message);
@@ -222,11 +223,9 @@ static void on_page(void *data, const struct vxc_reply *reply)
     while (vxc_rows_next(&rows, &first, &second)) {
         l->read++;
         if (l->step == STEP_FIND) {
-            l->is_found = l->is_found || is_only(l, first);
+            l->is_found = l->is_found || is_only(l, vxc_slice_of(first));
         } else if (l->step == STEP_SESSIONS) {
             take_session(l, second.size > 0 ? second : first);
-        } else if (l->step == STEP_NAMESPACES) {
-            take_namespace(l, first);
         } else {
             take_lock(l, first, second);
         }
@@ -260,113 +259,58 @@ static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_clien
     return vxc_client_create(&options, client);
 }
 
-/* ---- which namespaces ---- */
-
-static void leave_place(struct vxc_top_lists *l, size_t at)
-{
-    vxc_client_free(l->places[at].client);
-    l->places[at] = l->places[--l->places_count];
-}
-
-static bool is_visited(const struct vxc_top_lists *l, const struct vxc_top_name *name)
-{
-    for (size_t i = 0; i < l->places_count; i++) {
-        if (compare_names(&l->places[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* All of them, as a rule. Where there are more, those where somebody waits stay, and the others
- * take turns from look to look. All exist: saying hello with another name would make a namespace.
- */
-static void choose_places(struct vxc_top_lists *l)
-{
-    const bool many = l->names_count > VXC_TOP_PLACES_MAX;
-    size_t at = l->names_from;
-
-    for (size_t i = l->places_count; many && i > 0; i--) {
-        if (!l->places[i - 1].waits) {
-            leave_place(l, i - 1);
-        }
-    }
-    for (size_t i = 0; i < l->names_count && l->places_count < VXC_TOP_PLACES_MAX; i++, at++) {
-        const struct vxc_top_name *name = &l->names[at % l->names_count];
-        struct place *place = &l->places[l->places_count];
-        if (!is_visited(l, name)) {
-            *place = (struct place){.name = *name};
-            l->places_count += dial(l, vxc_bytes(name->data, name->size), &place->client) == VXC_OK;
-        }
-    }
-    l->names_from = many ? at % l->names_count : 0;
-    l->next.is_part = l->next.is_part || many;
-}
-
 /* ---- step by step ---- */
-
-static void finish(struct vxc_top_lists *l)
-{
-    l->step = STEP_NONE;
-    if (l->code == VXC_OK) {
-        l->why[0] = '\0';
-        l->shown = l->next;
-    }
-}
-
-/* Who may not look into a namespace sees the others all the same. */
-static void forgive_refusal(struct vxc_top_lists *l)
-{
-    if (l->step > STEP_SESSIONS && l->code == VXC_EDENIED) {
-        l->code = VXC_OK;
-        l->next.is_part = true;
-    }
-}
 
 static void enter_only(struct vxc_top_lists *l)
 {
-    take_name(&l->places[0].name, vxc_text(l->only));
-    l->code = l->is_found ? dial(l, vxc_text(l->only), &l->places[0].client) : VXC_ENOTFOUND;
-    l->places_count = l->code == VXC_OK ? 1 : 0;
+    struct vxc_client *client = NULL;
+
+    l->code = l->is_found ? dial(l, vxc_text(l->only), &client) : VXC_ENOTFOUND;
+    if (l->code == VXC_OK) {
+        vxc_client_free(l->client);
+        l->client = client;
+        l->is_entered = true;
+        return;
+    }
     (void)snprintf(l->why, sizeof l->why, "%s",
-                   l->code == VXC_OK ? ""
-                   : l->is_found
+                   l->is_found
                        ? vxc_strerror(l->code)
                        : "the namespace does not exist, or this user has no permission for it");
 }
 
-/* What comes next when a list is whole. */
-static void step_on(struct vxc_top_lists *l)
+static enum step next_step(struct vxc_top_lists *l)
 {
-    forgive_refusal(l);
-    l->read = 0;
+    const bool is_tenant = (vxc_client_levels(l->client) & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) == 0;
+
+    if (l->step == STEP_LOCKS && l->code == VXC_EKIND) {
+        l->next.is_part = l->next.is_part || l->only == NULL;
+        return STEP_OWN_LOCKS;
+    }
     if (l->step == STEP_FIND && l->code == VXC_OK) {
         enter_only(l);
     }
-    if (l->code != VXC_OK || (l->step == STEP_SESSIONS && !l->anybody_waits)) {
-        finish(l);
-        return;
+    if (l->code != VXC_OK || l->step == STEP_CONNECTIONS) {
+        return STEP_NONE;
     }
     if (l->step == STEP_FIND) {
-        l->step = STEP_SESSIONS;
-    } else if (l->step == STEP_SESSIONS) {
-        l->step = l->only != NULL ? STEP_LOCKS : STEP_NAMESPACES;
-        l->names_count = 0;
-    } else if (l->step == STEP_NAMESPACES) {
-        choose_places(l);
-        l->step = STEP_LOCKS;
-        l->place = 0;
-    } else {
-        l->place++;
+        return STEP_SESSIONS;
     }
-    if (l->step == STEP_LOCKS && l->place == l->places_count) {
-        finish(l);
-        return;
+    if (l->step == STEP_SESSIONS && l->anybody_waits) {
+        return STEP_LOCKS;
     }
-    if (l->step == STEP_LOCKS) {
-        l->places[l->place].waits = false;
+    return is_tenant && l->only != NULL && l->only[0] != '\0' ? STEP_CONNECTIONS : STEP_NONE;
+}
+
+static void step_on(struct vxc_top_lists *l)
+{
+    l->read = 0;
+    l->step = next_step(l);
+    if (l->step != STEP_NONE) {
+        submit(l, vxc_bytes(NULL, 0));
+    } else if (l->code == VXC_OK) {
+        l->why[0] = '\0';
+        l->shown = l->next;
     }
-    submit(l, vxc_bytes(NULL, 0));
 }
 
 /* ---- the interface ---- */
@@ -390,15 +334,14 @@ void vxc_top_lists_free(struct vxc_top_lists *l)
 {
     if (l != NULL) {
         vxc_client_free(l->client); /* what is under way ends: on_page once more */
-        while (l->places_count > 0) {
-            leave_place(l, l->places_count - 1);
-        }
+        vxc_buffer_free(&l->connections);
         free(l->endpoints);
         free(l);
     }
 }
 
-void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order, bool is_upgraded)
+void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order,
+                       enum vxc_top_client_order client_order, bool is_upgraded)
 {
     if (l->step != STEP_NONE) {
         return;
@@ -408,34 +351,32 @@ void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order, bool i
     l->read = 0;
     l->anybody_waits = false;
     l->is_upgraded = is_upgraded;
-    l->place = 0;
-    l->step = l->only != NULL && l->places_count == 0 ? STEP_FIND : STEP_SESSIONS;
+    l->client_order = client_order;
+    l->step = l->only != NULL && !l->is_entered ? STEP_FIND : STEP_SESSIONS;
     submit(l, vxc_bytes(NULL, 0));
 }
 
 bool vxc_top_lists_turn(struct vxc_top_lists *l)
 {
     (void)vxc_client_dispatch(l->client);
-    for (size_t i = 0; i < l->places_count; i++) {
-        (void)vxc_client_dispatch(l->places[i].client);
-    }
     while (l->step != STEP_NONE && l->replied) {
         step_on(l);
     }
     return l->step == STEP_NONE;
 }
 
-nfds_t vxc_top_lists_poll(const struct vxc_top_lists *l, struct pollfd *fds, int64_t *timeout_ms)
+struct pollfd vxc_top_lists_poll(const struct vxc_top_lists *l, int64_t *timeout_ms)
 {
-    for (size_t i = 0; i <= l->places_count; i++) {
-        struct vxc_client *client = i == 0 ? l->client : l->places[i - 1].client;
-        const int64_t own_ms = vxc_client_timeout_ms(client);
-        *timeout_ms =
-            own_ms >= 0 && (*timeout_ms < 0 || own_ms < *timeout_ms) ? own_ms : *timeout_ms;
-        fds[i] =
-            (struct pollfd){.fd = vxc_client_fd(client), .events = vxc_client_poll_events(client)};
-    }
-    return (nfds_t)l->places_count + 1;
+    const int64_t own_ms = vxc_client_timeout_ms(l->client);
+
+    *timeout_ms = own_ms >= 0 && (*timeout_ms < 0 || own_ms < *timeout_ms) ? own_ms : *timeout_ms;
+    return (struct pollfd){.fd = vxc_client_fd(l->client),
+                           .events = vxc_client_poll_events(l->client)};
+}
+
+const struct vxc_buffer *vxc_top_lists_connections(const struct vxc_top_lists *l)
+{
+    return &l->connections;
 }
 
 uint64_t vxc_top_lists_answers(const struct vxc_top_lists *l)

@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/right.h"
+#include "client/levels.h"
 
 #include <stdlib.h>
 
@@ -18,9 +20,12 @@ static void forget_statuses(struct vxc_top_history *h)
 
 static void free_history(void *data)
 {
-    if (data != NULL) {
-        forget_statuses(data);
-        free(data);
+    struct vxc_top_history *h = data;
+
+    if (h != NULL) {
+        forget_statuses(h);
+        vxc_buffer_free(&h->connections);
+        free(h);
     }
 }
 
@@ -190,10 +195,30 @@ void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints)
     vxc_status_poll_add_endpoints(&look->census);
 }
 
-void vxc_top_look_ask(struct vxc_top_look *look)
+static void on_connections(struct vxc_status_poll_row *m, const struct vxc_reply *reply)
+{
+    struct vxc_top_history *h = m->data;
+
+    vxc_top_clients_keep(&h->connections, reply);
+}
+
+/* A denial would be audited. An older release rejects the request, and then lists nothing. */
+static bool lists_connections(const struct vxc_status_poll_row *m)
+{
+    return m->data != NULL && m->client != NULL && m->submitted == 0 &&
+           (vxc_client_levels(m->client) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) != 0;
+}
+
+void vxc_top_look_ask(struct vxc_top_look *look, enum vxc_top_client_order order)
 {
     for (size_t i = 0; i < look->census.count; i++) {
-        (void)vxc_status_poll_request(&look->census, &look->census.rows[i]);
+        struct vxc_status_poll_row *m = &look->census.rows[i];
+
+        if (lists_connections(m)) {
+            (void)vxc_status_poll_submit(&look->census, m, vxc_top_clients_request(order),
+                                         on_connections);
+        }
+        (void)vxc_status_poll_request(&look->census, m);
     }
 }
 

@@ -5,6 +5,7 @@
 #define VXC_TOOLS_TOP_TOP_LOOK_H
 
 #include "tools/vxc/status/findings.h"
+#include "tools/vxc/top/top_clients.h"
 
 #define VXC_TOP_WINDOW_MS 60000u /* over which flush latency is measured */
 
@@ -15,8 +16,9 @@ struct vxc_top_history {
     json_t *window; /* the one that the window begins with … */
     json_t *middle; /* … and the one with which the next window will */
     uint64_t middle_ms;
-    uint64_t own;                 /* responses to our own requests; … */
-    uint64_t own_now, own_before; /* … before `now`, and before `before` */
+    uint64_t own;                  /* responses to our own requests; … */
+    uint64_t own_now, own_before;  /* … before `now`, and before `before` */
+    struct vxc_buffer connections; /* the busiest ones (top_clients.h) */
 };
 
 struct vxc_top_look {
@@ -34,7 +36,7 @@ struct vxc_top_rates {
 /* The endpoints of the run are whom to ask first; the members are learned from their answers. */
 void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints);
 /* Asks everybody who is not being asked. */
-void vxc_top_look_ask(struct vxc_top_look *look);
+void vxc_top_look_ask(struct vxc_top_look *look, enum vxc_top_client_order order);
 /* Handles what has come; true when nobody is waited for any more. */
 bool vxc_top_look_turn(struct vxc_top_look *look);
 

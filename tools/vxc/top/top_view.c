@@ -1,7 +1,10 @@
 #include "tools/vxc/top/top_view.h"
 
 #include "base/error.h"
+#include "base/order.h"
+#include "base/size.h"
 #include "client/payload.h"
+#include "tools/inspect/process.h"
 #include "tools/vxc/site/topology.h"
 #include "tools/vxc/text/terminal.h"
 
@@ -196,15 +199,53 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
     }
 }
 
-/* ---- locks and sessions ---- */
+/* ---- clients, locks and sessions ---- */
 
 static void put_name(struct vxc_top_table *t, const struct vxc_top_name *name)
 {
     vxc_top_table_bytes(t, vxc_slice(name->data, name->size), name->cut);
 }
 
-static void draw_locks(const struct vxc_top_page *page, struct vxc_top_frame *frame, size_t lines)
+static void put_process(struct vxc_top_table *t, struct vxc_process process,
+                        struct vxc_slice fallback)
 {
+    struct vxc_process_text text;
+
+    vxc_top_table_bytes(t, vxc_process_format(process, fallback, &text), false);
+}
+
+static void draw_clients(const struct vxc_top_view *view, struct vxc_top_frame *frame, size_t lines)
+{
+    static const struct vxc_top_column columns[] = {
+        {"CLIENT", true, 0}, {"REQUESTS/S", false, 0}, {"TRAFFIC/S", false, 1},
+        {"CONNS", false, 3}, {"NAMESPACE", true, 2},   {"FROM", true, 5},
+        {"USER", true, 6},   {"NAME", true, 4},        {NULL, false, 0}};
+    char text[VXC_SIZE_TEXT_SIZE];
+    struct vxc_top_table t;
+
+    if (!view->is_interactive || view->client_count == 0 || lines < 3) {
+        return;
+    }
+    vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
+    vxc_top_table_begin(&t, columns, vxc_min_u64(view->client_count, lines - 2));
+    for (size_t i = 0; i < view->client_count && vxc_top_table_row(&t, VXC_TOP_PLAIN); i++) {
+        const struct vxc_msg_connection_info *c = &view->clients[i].info;
+
+        put_process(&t, VXC_PROCESS_OF_FIELDS(c), c->address);
+        vxc_top_table_cell(&t, "%s", rate_text(true, (double)c->requests_per_second, text));
+        vxc_top_table_cell(&t, "%s", vxc_size_text(c->bytes_per_second, text));
+        vxc_top_table_cell(&t, "%" PRIu64, view->clients[i].connections);
+        vxc_top_table_bytes(&t, c->namespace_name, false);
+        vxc_top_table_bytes(&t, c->address, false);
+        vxc_top_table_bytes(&t, c->user, false);
+        vxc_top_table_bytes(&t, c->client_name, false);
+    }
+    vxc_top_table_end(&t, frame);
+}
+
+static void draw_locks(const struct vxc_top_view *view, struct vxc_top_frame *frame, size_t lines)
+{
+    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
     static const struct vxc_top_column columns[] = {
         {"LOCK", true, 0},   {"WAITING", false, 0},  {"HOLDER", true, 1}, {"SESSION", false, 2},
         {"TOKEN", false, 3}, {"NAMESPACE", true, 4}, {NULL, false, 0}};
@@ -222,7 +263,12 @@ static void draw_locks(const struct vxc_top_page *page, struct vxc_top_frame *fr
         }
         put_name(&t, &l->name);
         vxc_top_table_cell(&t, "%" PRIu64, l->waiting);
-        put_name(&t, &l->owner);
+        if (view->is_interactive) {
+            put_process(&t, vxc_top_process_of(&l->process),
+                        vxc_slice(l->owner.data, l->owner.size));
+        } else {
+            put_name(&t, &l->owner);
+        }
         vxc_top_table_cell(&t, "%" PRIu64, l->session);
         vxc_top_table_cell(&t, "%" PRIu64, l->token);
         put_name(&t, &l->place);
@@ -230,12 +276,15 @@ static void draw_locks(const struct vxc_top_page *page, struct vxc_top_frame *fr
     vxc_top_table_end(&t, frame);
 }
 
-static void draw_sessions(const struct vxc_top_page *page, struct vxc_top_frame *frame,
+static void draw_sessions(const struct vxc_top_view *view, struct vxc_top_frame *frame,
                           size_t lines)
 {
-    static const struct vxc_top_column columns[] = {
-        {"SESSION", false, 0}, {"NAME", true, 0},   {"FROM", true, 3}, {"HEARD", false, 2},
-        {"HOLDS", false, 1},   {"WAITS", false, 1}, {NULL, false, 0}};
+    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const struct vxc_top_column columns[] = {
+        {"SESSION", false, 0}, {view->is_interactive ? "PROCESS" : "", true, 0},
+        {"NAME", true, 4},     {"FROM", true, 3},
+        {"HEARD", false, 2},   {"HOLDS", false, 1},
+        {"WAITS", false, 1},   {NULL, false, 0}};
     struct vxc_top_table t;
     char text[NUMBER_SIZE];
 
@@ -251,6 +300,9 @@ static void draw_sessions(const struct vxc_top_page *page, struct vxc_top_frame 
             break;
         }
         vxc_top_table_cell(&t, "%" PRIu64, s->id);
+        put_process(
+            &t, view->is_interactive ? vxc_top_process_of(&s->process) : (struct vxc_process){0},
+            vxc_slice(NULL, 0));
         put_name(&t, &s->name);
         if (s->connected) {
             put_name(&t, &s->address);
@@ -269,14 +321,27 @@ static void draw_sessions(const struct vxc_top_page *page, struct vxc_top_frame 
 static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
     static const char *const orders[] = {"locks", "idle time", "name"};
+    static const char *const client_orders[] = {"requests", "traffic", "connections"};
     char line[128];
 
     while (vxc_top_frame_left(frame) > 1) {
         vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
     }
-    (void)snprintf(line, sizeof line, "q quit  space %s  s sessions by %s",
-                   view->paused ? "resume" : "pause", orders[view->order]);
+    (void)snprintf(line, sizeof line, "q quit  space %s  c clients by %s  s sessions by %s",
+                   view->paused ? "resume" : "pause", client_orders[view->client_order],
+                   orders[view->order]);
     vxc_top_frame_line(frame, VXC_TOP_DIM, line);
+}
+
+static size_t lines_left(const struct vxc_top_frame *frame, size_t reserved)
+{
+    return vxc_top_frame_left(frame) - vxc_min_u64(reserved, vxc_top_frame_left(frame));
+}
+
+/* A table has a blank line and a heading before its rows. */
+static size_t lines_wanted(size_t rows, size_t lines_max)
+{
+    return rows == 0 ? 0 : vxc_min_u64(rows + 2, lines_max);
 }
 
 void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
@@ -289,16 +354,19 @@ void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
     draw_members(view->look, frame);
     draw_troubles(view, frame);
     if (frame->lines == SIZE_MAX) {
-        draw_locks(page, frame, SIZE_MAX);
-        draw_sessions(page, frame, SIZE_MAX);
+        draw_clients(view, frame, SIZE_MAX);
+        draw_locks(view, frame, SIZE_MAX);
+        draw_sessions(view, frame, SIZE_MAX);
         return;
     }
-    const size_t left = vxc_top_frame_left(frame), room = left > keys ? left - keys : 0;
-    /* Locks leave a third to the sessions, where both are long. */
-    const size_t third = page->sessions_count + 2 < room / 3 ? page->sessions_count + 2 : room / 3;
-    draw_locks(page, frame, room - third);
-    const size_t rest = vxc_top_frame_left(frame);
-    draw_sessions(page, frame, rest > keys ? rest - keys : 0);
+    /* Each table leaves up to a third of the lines to each later one. */
+    const size_t third = lines_left(frame, keys) / 3;
+    const size_t for_sessions = lines_wanted(page->sessions_count, third);
+
+    draw_clients(view, frame,
+                 lines_left(frame, keys + for_sessions + lines_wanted(page->locks_count, third)));
+    draw_locks(view, frame, lines_left(frame, keys + for_sessions));
+    draw_sessions(view, frame, lines_left(frame, keys));
     if (keys > 0) {
         draw_keys(view, frame);
     }

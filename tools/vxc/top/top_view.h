@@ -1,4 +1,4 @@
-/* What `vxc top` shows: the members, what is wrong, locks that somebody waits for, sessions. */
+/* What `vxc top` shows: the members, findings, clients, contended locks and sessions. */
 #ifndef VXC_TOOLS_TOP_TOP_VIEW_H
 #define VXC_TOOLS_TOP_TOP_VIEW_H
 
@@ -10,6 +10,10 @@ struct vxc_top_view {
     const struct vxc_top_look *look;
     const struct vxc_top_lists *lists;
     enum vxc_top_order order; /* of the sessions */
+    const struct vxc_top_client *clients;
+    size_t client_count;
+    enum vxc_top_client_order client_order;
+    bool is_interactive; /* a pipe gets the released tables */
     bool paused;
 };
 
