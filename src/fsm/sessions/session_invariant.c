@@ -96,7 +96,7 @@ static void check_sessions(const struct vxc_fsm *fsm)
             owned[kind] += s->owned[kind];
         }
         registrations += s->registrations;
-        name_bytes += s->name.size + s->node_id.size + s->legacy_key.size;
+        name_bytes += s->name.size + s->node_id.size + s->legacy_key.size + s->process.size;
         open += !s->is_marked;
         legacy += s->legacy && !s->is_marked;
         dirty += s->lease_dirty || s->replies_dirty;

@@ -397,6 +397,7 @@ static void info_and_list_show_holder_and_queue(void **state)
     assert_int_equal(vxc_reader_u32(&reader), 1);
     assert_slice_is(vxc_reader_bytes(&reader), "node-1");
     assert_slice_is(vxc_reader_bytes(&reader), "holder");
+    assert_slice_is(vxc_reader_bytes(&reader), ""); /* process */
     assert_true(vxc_reader_at_end(&reader));
     reader = vxc_reader(fixture_item(r->value, 1));
     assert_int_equal(vxc_reader_u64(&reader), waiter);
@@ -405,6 +406,7 @@ static void info_and_list_show_holder_and_queue(void **state)
     assert_int_equal(vxc_reader_u64(&reader), 2050);
     assert_slice_is(vxc_reader_bytes(&reader), "");
     assert_slice_is(vxc_reader_bytes(&reader), "waiter");
+    assert_slice_is(vxc_reader_bytes(&reader), ""); /* process */
     assert_true(vxc_reader_at_end(&reader));
     r = harness_ask(h, (struct vxc_command){.op = VXC_OP_LOCK_LIST});
     assert_int_equal(fixture_count(r->value), 2);

@@ -525,6 +525,7 @@ static void get_shows_a_session_without_its_secret(void **state)
     assert_int_equal(vxc_reader_u64(&reader), 1); /* watches */
     assert_slice_is(vxc_reader_bytes(&reader), "n");
     assert_slice_is(vxc_reader_bytes(&reader), "client");
+    assert_slice_is(vxc_reader_bytes(&reader), ""); /* process */
     assert_true(vxc_reader_at_end(&reader));
     r = harness_ask(h, (struct vxc_command){.op = VXC_OP_SESSION_GET, .a = 999});
     assert_false(r->found);

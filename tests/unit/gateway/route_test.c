@@ -26,6 +26,8 @@ static struct vxc_message plain(uint16_t kind)
         m.map_scan.what = VXC_SCAN_KEYS;
     } else if (kind == VXC_KIND_MULTIMAP_SCAN) {
         m.multimap_scan.what = VXC_SCAN_KEYS;
+    } else if (kind == VXC_KIND_LOCK_SEARCH) {
+        m.lock_search.what = VXC_SEARCH_HELD;
     } else if (kind == VXC_KIND_WATCH_ADD) {
         m.watch_add.kind = VXC_WATCH_MAP;
     } else if (kind == VXC_KIND_FENCED_WRITE) {
