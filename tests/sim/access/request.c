@@ -170,6 +170,8 @@ static struct vxc_message make_message(struct draft *d, uint16_t kind, unsigned 
 
         if (field->type == VXC_TYPE_BYTES && i == 0 && kind_find(kind)->scope == SCOPE_OBJECT) {
             *(struct vxc_slice *)at = choose_name(d, schema, part);
+        } else if (strcmp(field->name, "prefix") == 0) {
+            continue; /* it would hide the rows that the verdict checks */
         } else if (field->type == VXC_TYPE_BYTES) {
             *(struct vxc_slice *)at = is_data(field) && schema->role == VXC_ROLE_WRITE
                                           ? tagged(d, "", part)
@@ -484,6 +486,12 @@ static void complete(struct draft *d, struct vxc_message *m)
         break;
     case VXC_KIND_SESSION_EXPIRE:
         m->session_expire.session = choose_session(d, 0)->id;
+        break;
+    case VXC_KIND_LOCK_SEARCH:
+        m->lock_search = (struct vxc_msg_lock_search){.what = (uint8_t)(1 + draw(d, 2))};
+        break;
+    case VXC_KIND_CONNECTION_LIST:
+        m->connection_list = (struct vxc_msg_connection_list){.order = (uint8_t)draw(d, 3)};
         break;
     case VXC_KIND_LOCK_SYNC:
         add_item(&d->lists[0], &m->lock_sync.held_locks, vxc_slice_of_string(object_names[0]));
