@@ -80,6 +80,11 @@ teardown() {
     application shop web-a orders.created orders.created prices
     typed 0 vxc registration list
     shows '^shop +orders.created +2 +shop.jar@web-1 \(pid 4711\)$'
+    typed 0 vxc registration list --prefix pri
+    shows prices
+    hides orders
+    exits 0 vxc -n shop registration list --prefix pri
+    prints $'prices\t1'
     typed 0 vxc -n shop registration get prices
     shows '^shop.jar@web-1 \(pid 4711\) +web-a '
     typed 1 vxc registration get prices
@@ -95,6 +100,10 @@ teardown() {
     cli_wait_until has_waiters shop stock 1
     typed 0 vxc lock list
     shows "^shop +stock +vxc@$host \(pid $holder\) +[0-9]+ +[0-9]+m?s +1 +vxc@$host \(pid $first\)$"
+    typed 0 vxc lock list --prefix x
+    shows 'no matching locks in any namespace'
+    exits 0 vxc -n shop lock list --prefix x
+    prints ''
     typed 0 vxc -n shop lock info stock
     shows "^1 +vxc@$host \(pid $first\) +[0-9]+ +[0-9]+m?s +1h0m$"
     exits_printing 0 ".pid == $holder and .host == \"$host\" and .program == \"vxc\" and .queue[0].pid == $first" \

@@ -43,19 +43,25 @@ static uint32_t count_of(struct vxc_bytes list)
     return list.size >= 4 ? vxc_load_u32(list.data) : 0;
 }
 
-static void on_address(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
+static bool on_address(struct vxc_cli *cli, void *data, struct vxc_bytes first,
+                       struct vxc_bytes second)
 {
+    (void)data;
+    if (!vxc_view_is_listed(cli, vxc_slice_of(first))) {
+        return false;
+    }
     vxc_out_bytes(&cli->out, vxc_slice_of(first));
     vxc_out_u64(&cli->out, count_of(second));
     vxc_out_end_row(&cli->out);
+    return true;
 }
 
 static int list_addresses(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"address", "registrations", NULL};
-    struct vxc_request request = vxc_request(VXC_CALL_REGISTRATION_LIST);
+    struct vxc_request request = vxc_view_list_request(cli, VXC_CALL_REGISTRATION_LIST);
     vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_address);
+    const int rv = vxc_cli_select_rows(cli, &request, NULL, on_address);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
@@ -80,7 +86,7 @@ const struct vxc_cli_command vxc_registration_commands[] = {
                 "On a terminal, it shows the processes that consume each address, and covers all "
                 "namespaces unless -n is given.",
      .example = "vxc registration list",
-     .options = VXC_OPTION_BIT(LIMIT),
+     .options = VXC_OPTION_BIT(LIMIT) | VXC_OPTION_BIT(PREFIX),
      .only_reads = true,
      .run = run_registration_list},
     {.name = "get",

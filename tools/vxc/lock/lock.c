@@ -66,6 +66,9 @@ static bool on_lock(struct vxc_cli *cli, void *now_ms, struct vxc_bytes first,
 {
     struct vxc_message m;
 
+    if (!vxc_view_is_listed(cli, vxc_slice_of(first))) {
+        return false;
+    }
     if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(second), &m) != VXC_OK) {
         vxc_cli_say(cli, "skipped a lock record that this version cannot read");
         return false;
@@ -79,7 +82,7 @@ static int list_rows(struct vxc_cli *cli)
 {
     static const char *const columns[] = {LOCK_COLUMNS, NULL};
     static const char *const json_columns[] = {LOCK_COLUMNS, EXTRA_COLUMNS, NULL};
-    struct vxc_request request = vxc_request(VXC_CALL_LOCK_LIST);
+    struct vxc_request request = vxc_view_list_request(cli, VXC_CALL_LOCK_LIST);
     uint64_t now_ms;
     int rv = read_time(cli, &now_ms);
 
@@ -324,7 +327,7 @@ const struct vxc_cli_command vxc_lock_commands[] = {
                 "On a terminal, it shows the processes that hold and await each lock, and covers "
                 "all namespaces unless -n is given.",
      .example = "vxc lock list",
-     .options = VXC_OPTION_BIT(LIMIT),
+     .options = VXC_OPTION_BIT(LIMIT) | VXC_OPTION_BIT(PREFIX),
      .only_reads = true,
      .run = run_list},
     {.name = "info",

@@ -66,6 +66,9 @@ static int put_address(struct vxc_view *view, struct vxc_slice address, struct v
     struct vxc_list pairs = {count, vxc_reader_raw(&reader, vxc_reader_left(&reader))};
     size_t seen_count = 0;
 
+    if (!vxc_view_is_listed(view->cli, address)) {
+        return 0;
+    }
     while (seen_count < LISTED_CONSUMERS_MAX &&
            vxc_list_next_pair(&pairs, &node_id, &registration)) {
         size_t i = 0;
@@ -94,7 +97,10 @@ static int visit_addresses(struct vxc_view *view)
 {
     const int rv = vxc_view_load_nodes(view);
 
-    return rv != 0 ? rv : vxc_view_rows(view, vxc_request(VXC_CALL_REGISTRATION_LIST), put_address);
+    return rv != 0
+               ? rv
+               : vxc_view_rows(view, vxc_view_list_request(view->cli, VXC_CALL_REGISTRATION_LIST),
+                               put_address);
 }
 
 int vxc_view_addresses(struct vxc_view *view)

@@ -144,8 +144,8 @@ void vxc_view_explain_empty(struct vxc_cli *cli, int status)
         return;
     }
     if (cli->spans_namespaces) {
-        vxc_cli_say(cli, "%s: no %s in any namespace that this user may read", cli->doing,
-                    s.subject->plural);
+        vxc_cli_say(cli, "%s: no %s%s in any namespace that this user may read", cli->doing,
+                    vxc_cli_has(cli, VXC_OPTION_PREFIX) ? "matching " : "", s.subject->plural);
         return;
     }
     if (vxc_view_init(&view, cli, &is_available) == 0 &&

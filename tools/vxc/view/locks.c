@@ -65,7 +65,10 @@ static int put_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_sli
     struct vxc_buffer waiters = {0};
     struct vxc_reply reply = {0};
     struct vxc_message m, waiter;
-    int rv = vxc_message_decode(VXC_KIND_LOCK_INFO, record, &m) == 0 ? 0 : VXC_VIEW_STOP;
+    int rv = vxc_view_is_listed(view->cli, name) &&
+                     vxc_message_decode(VXC_KIND_LOCK_INFO, record, &m) == 0
+                 ? 0
+                 : VXC_VIEW_STOP;
 
     if (rv == 0 && m.lock_info.waiting > 0) {
         rv = read_lock(view, name, &reply, &m);
@@ -89,7 +92,7 @@ static int put_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_sli
 
 static int visit_locks(struct vxc_view *view)
 {
-    return vxc_view_rows(view, vxc_request(VXC_CALL_LOCK_LIST), put_lock);
+    return vxc_view_rows(view, vxc_view_list_request(view->cli, VXC_CALL_LOCK_LIST), put_lock);
 }
 
 int vxc_view_locks(struct vxc_view *view)

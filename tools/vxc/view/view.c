@@ -4,6 +4,7 @@
 #include "base/right.h"
 #include "client/levels.h"
 #include "client/payload.h"
+#include "tools/vxc/source.h"
 
 #include <stdlib.h>
 
@@ -55,6 +56,19 @@ int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_ro
     } while (rv == 0 && request.cursor.data != NULL);
     vxc_reply_free(&previous);
     return rv;
+}
+
+struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operation)
+{
+    struct vxc_request request = vxc_request(operation);
+
+    vxc_source_set_prefix(&request, vxc_slice_of(vxc_text(cli->value[VXC_OPTION_PREFIX])));
+    return request;
+}
+
+bool vxc_view_is_listed(const struct vxc_cli *cli, struct vxc_slice name)
+{
+    return vxc_slice_has_prefix(name, vxc_slice_of(vxc_text(cli->value[VXC_OPTION_PREFIX])));
 }
 
 /* ---- the sessions of application nodes ---- */

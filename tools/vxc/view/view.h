@@ -51,6 +51,11 @@ int vxc_view_call(struct vxc_view *view, struct vxc_request request, struct vxc_
 /* Passes the rows of all pages to on_row, which may send further requests. */
 int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_row_cb on_row);
 
+/* A request for a list of names, limited to the command's --prefix. Older servers ignore that, so
+ * check each name too. */
+struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operation);
+bool vxc_view_is_listed(const struct vxc_cli *cli, struct vxc_slice name);
+
 /* Reads the sessions of the visited namespace, for vxc_view_find_node(). */
 int vxc_view_load_nodes(struct vxc_view *view);
 /* The session of an application node there, or an empty one. It is valid during the visit. */
