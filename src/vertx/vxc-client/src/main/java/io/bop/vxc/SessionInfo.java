@@ -33,6 +33,21 @@ public final class SessionInfo {
         return info.text("user");
     }
 
+    /** Returns the program that opened the session, such as its main class or jar, or "" if none was recorded. */
+    public String program() {
+        return info.text("program");
+    }
+
+    /** Returns the host name or address of that program, or "" if none was recorded. */
+    public String host() {
+        return info.text("host");
+    }
+
+    /** Returns the process id of that program, or 0 if none was recorded. */
+    public long pid() {
+        return info.number("pid");
+    }
+
     /** Returns the session timeout in milliseconds. */
     public long leaseMs() {
         return info.number("timeout_ms");

@@ -467,6 +467,17 @@ class OneNodeIT {
     }
 
     @Test
+    void aSessionNamesItsProcess() {
+        long own = of(client.sessionHandle()).session();
+        SessionInfo session = of(client.cluster().sessions()).stream().filter(s -> s.session() == own).findAny().get();
+        String process = java.lang.management.ManagementFactory.getRuntimeMXBean().getName();
+        assertEquals(process.split("[@.]")[0], Long.toString(session.pid()));
+        assertEquals(process.split("[@.]")[1], session.host().split("\\.")[0]);
+        assertTrue(System.getProperty("sun.java.command").contains(session.program()), session.program());
+        assertTrue(!session.program().isEmpty());
+    }
+
+    @Test
     void namesMayHaveAnyCharactersAndUpTo64KiB() {
         char[] many = new char[Limits.NAME_SIZE_MAX];
         Arrays.fill(many, 'x');

@@ -81,7 +81,9 @@ final class Handshake {
         features |= transientObjects ? FEATURE_TRANSIENT : 0;
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs,
-                anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm());
+                anonymous ? 0 : processId(), anonymous ? 0 : reachability.unreachableTerm(),
+                anonymous ? NONE : LocalProcess.PROGRAM, anonymous ? NONE : LocalProcess.HOST,
+                anonymous ? 0 : LocalProcess.PID);
     }
 
     /**
