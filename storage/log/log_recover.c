@@ -1,5 +1,4 @@
-/* Recovery: what is on disk → what the log holds. The rules are written down in
- * docs/reference/format.md.
+/* Recovery: what is on disk → what the log holds. storage/README.md has the rules.
  *
  * Units are read in order of segment and place; each must carry the next sequence. The first place
  * where the next unit is not found is the end of the log, or a hole. Whatever lies behind it is

@@ -1,4 +1,4 @@
-# docs/operators/kubernetes.md describes these values and the procedures that use them.
+# docs/operators/kubernetes.md describes the procedures that use these values.
 #
 # As a dependency of another chart, this one also accepts `enabled` and `global`.
 
