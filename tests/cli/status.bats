@@ -62,7 +62,7 @@ displays() {
 
 @test "the verdict names the most severe finding" {
     kill_nodes 3
-    cli_wait_until displays '^The cluster needs attention: .+\.$' vxc status
+    cli_wait_until displays '^The cluster needs attention: unreachable \(member 3\)\.$' vxc status
     kill_nodes 2
     cli_wait_until displays '^The cluster has a critical problem: .+\.$' vxc status
 }

@@ -39,10 +39,15 @@ void vxc_summary_show_verdict(struct vxc_cli *cli, const struct vxc_diagnosis *d
     if (d->count == 0 || worst->severity == VXC_NOTICE) {
         vxc_buffer_format(&out, "The cluster is healthy.\n\n");
     } else {
-        vxc_buffer_format(&out, "The cluster %s: %s.\n\n",
+        vxc_buffer_format(&out, "The cluster %s: %s",
                           worst->severity == VXC_CRITICAL ? "has a critical problem"
                                                           : "needs attention",
                           worst->title);
+        if (worst->members[0] != '\0') {
+            vxc_buffer_format(&out, " (member%s %s)",
+                              strchr(worst->members, ',') != NULL ? "s" : "", worst->members);
+        }
+        vxc_buffer_format(&out, ".\n\n");
     }
     print(cli, &out);
 }
