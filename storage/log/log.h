@@ -8,13 +8,13 @@
  * Payloads stay in memory until vxc_log_release(). Older ones are read back from the segment and
  * checked by CRC.
  *
- * docs/reference/format.md has the formats (segments, units, records, markers, the base record), and
- * storage/README.md the rules of recovery. Segments are preallocated and recycled. A record carries
- * CRC, index, term and the chain to the one before. Every unit header carries the durable index
- * known when it was issued, and an idle or cleanly closed log writes one marker unit. Damage at or
- * below the highest durable index that recovery finds is reported (VXC_ECORRUPT, file and offset)
- * and never cut. What is damaged above it is a torn tail: it is cut, flushed and zeroed before open
- * returns.
+ * docs/reference/format.md has the formats (segments, units, records, markers, the base record),
+ * and storage/README.md the rules of recovery. In short: segments are preallocated and recycled.
+ * Every record carries CRC, index, term and the chain to the one before. Every unit header carries
+ * the durable index known when it was issued, and an idle or cleanly closed log writes one marker
+ * unit. Damage at or below the highest durable index that recovery finds is reported (VXC_ECORRUPT,
+ * file and offset) and never cut. What is damaged above it is a torn tail: it is cut, flushed and
+ * zeroed before open returns.
  *
  * A log can start with small segments. They grow when one fills quickly and on vxc_log_grow(), and
  * never shrink. Without space for a larger one, the log continues with the files that it has.
