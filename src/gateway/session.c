@@ -152,6 +152,15 @@ static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name
     return 0;
 }
 
+/* The web UI only reads, so it must not create a namespace again that was removed a moment ago. */
+static bool is_admin_port(const struct vxc_caller *caller)
+{
+    const char *source = vxc_conn_source(caller->conn);
+
+    return source != NULL && strcmp(source, VXC_SOURCE_ADMIN_PORT) == 0 &&
+           !VXC_PLANTED(web_ui_creates_namespace);
+}
+
 /* hello and use_namespace: the namespace exists in the state before the answer. An existing one
  * needs no log entry, because its removal closes the connection (namespace.c). A backup answers
  * hello too: the client learns the primary from it, or sends stale reads. */
@@ -172,7 +181,7 @@ static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
     /* one that is not his looks to him like one that is not there */
     found = vxc_levels_are_some(levels) && vxc_session_find_namespace(caller, name);
     if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0 &&
-        !vxc_user_change_holds(caller, NULL)) {
+        !vxc_user_change_holds(caller, NULL) && !is_admin_port(caller)) {
         vxc_pending_propose(r, &ensure);
         return;
     }

@@ -494,8 +494,11 @@ static void on_close(void *data, int code, const char *reason)
 
 void client_open(struct world *w, struct client *c)
 {
-    const struct vxc_conn_peer peer = {
-        .data = c, .on_frame = on_peer_frame, .on_want = on_want, .on_close = on_close};
+    const struct vxc_conn_peer peer = {.data = c,
+                                       .on_frame = on_peer_frame,
+                                       .on_want = on_want,
+                                       .on_close = on_close,
+                                       .source = w->source};
 
     *c = (struct client){.world = w};
     assert_int_equal(vxc_listener_attach(w->listener, &peer, &c->conn), 0);

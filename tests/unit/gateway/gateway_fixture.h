@@ -53,6 +53,7 @@ struct world {
     uint64_t now_ms;
     struct vxc_conn *peer; /* the last one that was handed over */
     unsigned peer_hellos;
+    const char *source;      /* of the connections opened from now on; NULL: an ordinary client */
     const char *certificate; /* names in what connections show from now on; NULL: nothing */
     const char *problem;     /* with it */
     unsigned key;            /* of it */

@@ -129,11 +129,25 @@ static void a_retry_gets_its_result_after_the_name_is_in_use_again(void **state)
     client_close(&admin);
 }
 
+static void the_web_ui_creates_no_namespace(void **state)
+{
+    const struct vxc_command find = {.op = VXC_OP_NAMESPACE_FIND, .name = text("removed")};
+    struct world *w = *state;
+    struct client page;
+
+    w->source = VXC_SOURCE_ADMIN_PORT;
+    enter(w, &page, "removed", "");
+    expect_get(&page, "m", false);
+    assert_false(fixture_ask(&w->state, &find)->found);
+    client_close(&page);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_web_ui_creates_no_namespace),
         TEST(another_connection_prevents_the_removal),
         TEST(the_own_connection_gets_its_reply_and_is_closed),
         TEST(a_connection_that_enters_during_the_removal_is_closed),
