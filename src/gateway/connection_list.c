@@ -25,7 +25,7 @@ void vxc_connection_stats_deinit(struct vxc_connection_stats *stats)
 
 static struct vxc_slice truncated(struct vxc_slice text)
 {
-    return vxc_slice(text.data, vxc_min_u64(text.size, VXC_PROCESS_TEXT_SIZE_MAX));
+    return vxc_slice(text.data, (size_t)vxc_min_u64(text.size, VXC_PROCESS_TEXT_SIZE_MAX));
 }
 
 /* The address without its port. */
@@ -180,8 +180,8 @@ static int answer_rows(struct vxc_caller *viewer, uint32_t request_id,
                        size_t count)
 {
     struct vxc_gateway *g = viewer->gateway;
-    const size_t limit = vxc_min_u64(request->limit != 0 ? request->limit : UINT32_MAX,
-                                     VXC_CONNECTION_PAGE_ROWS_MAX);
+    const uint64_t limit = vxc_min_u64(request->limit != 0 ? request->limit : UINT32_MAX,
+                                       VXC_CONNECTION_PAGE_ROWS_MAX);
     struct vxc_message reply = vxc_message_of(VXC_KIND_PAGE_REPLY);
     struct vxc_buffer out = {0};
     uint8_t cursor[8];

@@ -150,7 +150,8 @@ bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct 
     if (!vxc_page_start(prefix, cursor, &start->key)) {
         return false;
     }
-    vxc_row_key_user(prefix, vxc_slice(match.data, vxc_min_u64(match.size, VXC_ROW_KEY_PLAIN_MAX)));
+    match.size = (size_t)vxc_min_u64(match.size, VXC_ROW_KEY_PLAIN_MAX);
+    vxc_row_key_user(prefix, match);
     if (vxc_slice_compare(vxc_row_key_slice(&start->key), vxc_row_key_slice(prefix)) < 0) {
         *start = (struct vxc_skip_start){.key = *prefix};
     }

@@ -11,8 +11,8 @@
  *
  * A ttl of 0 stands for ever. With WANT_OLD the value that was there before comes back wherever
  * found is true. A write without a ttl cancels the one that was set before, and one with
- * VXC_COMMAND_KEEP_TTL keeps it. The time counts from the stamp of the write's entry, so an entry disappears late rather than early. Puts create the
- * map.
+ * VXC_COMMAND_KEEP_TTL keeps it. The time counts from the stamp of the write's entry, so an entry
+ * disappears late rather than early. Puts create the map.
  */
 #include "fsm/objects/element.h"
 

@@ -1,5 +1,5 @@
-/* Measures the maps, sets, multimaps and counters of namespaces for display, from the headers of the
- * objects and without reading their elements.
+/* Measures the maps, sets, multimaps and counters of namespaces for display, from the headers of
+ * the objects and without reading their elements.
  *
  *   NAMESPACE_USAGE  key cursor → pairs (namespace name, usage)
  *   usage            kind u8 | objects u64 | entries u64 | bytes u64 |

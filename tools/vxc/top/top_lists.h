@@ -1,7 +1,7 @@
 /* The sessions of all clients, and the locks that somebody waits for, for `vxc top`.
  *
- * They are asked of the primary, over a connection of their own, page by page, and never waited for:
- * what is shown is the last list that was whole. */
+ * They are read from the primary page by page, over a connection of their own. The display does not
+ * wait for them, and shows the last complete lists. */
 #ifndef VXC_TOOLS_TOP_TOP_LISTS_H
 #define VXC_TOOLS_TOP_TOP_LISTS_H
 

@@ -42,7 +42,7 @@ static bool next_waiter(struct vxc_list *waiters, struct vxc_message *m)
            vxc_message_decode(VXC_KIND_LOCK_WAITER, record, m) == 0;
 }
 
-/* Reads a lock with its queue into *m, which borrows from the reply. VXC_VIEW_STOP if it is gone. */
+/* Reads a lock with its queue into *m, which borrows from the reply. VXC_VIEW_STOP if absent. */
 static int read_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_reply *reply,
                      struct vxc_message *m)
 {
