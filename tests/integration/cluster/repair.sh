@@ -83,9 +83,10 @@ is_whole() {
 differs() {
     local what=$1 id=$2 pid=${member_pids[$2]}
     check "$what: no checkpoint differs so far" vxc status --checkpoint
-    put_damaged "$id" "rotten$id"
+    put_damaged "$id" "s:rotten$id"
     client_begin
-    check "$what: it does not notice at once" put "rotten$id" "the value that went over it"
+    # After a write without type tags, vxc would read the map, and so find the corrupt row.
+    check "$what: it does not notice at once" put "s:rotten$id" "s:the value that went over it"
     eventually members_agree || give_up "members agree"
     vxc --timeout 5s status --checkpoint >"$work/checkpoint.log" 2>&1
     check "$what: the checkpoint finds it" eventually member_said 'state_damaged.*the digest at entry' "$id"
@@ -96,7 +97,7 @@ differs() {
     client_end
     is_whole "$what" "$id" 1
     members_find_primary
-    equal "$what: what was written last is there" 'the value that went over it' "$(vxc map get m "rotten$id")"
+    equal "$what: what was written last is there" 's:the value that went over it' "$(vxc map get m "s:rotten$id")"
     equal "$what: it is the same process" "$pid" "${member_pids[$id]}"
     check "$what: which never ended" kill -0 "$pid"
     if member_said_elsewhere 'state_damaged' "$id"; then
