@@ -177,9 +177,21 @@ requests() {
     }
     base=$(count 'map size counted' 'map size counted' 'map size counted')
     [ "$(count 'map get counted a' 'map get counted s:a -o json' 'map put counted s:c s:d')" -eq "$base" ]
-    [ "$(count 'map put counted x 1' 'map put counted y 2' 'map put counted z 3')" -eq $((base + 1)) ]
+    [ "$(count 'map put counted x 1' 'map put counted y 2' 'map put counted z 3')" -eq $((base + 2)) ]
     echo 'map put counted w 4' >script
     typed 0 vxc shell script
+}
+
+@test "the sample of a map without type tags transfers no value" {
+    head -c 1000000 /dev/zero | vxc -n raw map put blobs large -
+    mkfifo commands
+    vxc -n raw shell <commands >results 3>&- &
+    exec 4>commands
+    printf '%s\n' 'map put blobs small v' 'map get blobs small' >&4
+    cli_wait_until grep -q v results
+    eventually_prints 0 '.clients | length == 1' vxc top -n raw --once -o json --every 100ms
+    exec 4>&-
+    holds '.clients[0].sent_bytes < 10000'
 }
 
 @test "a miss on a terminal names the command that would match" {

@@ -128,6 +128,7 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
     return code == VXC_OK;
 }
 
+/* `value` has data NULL in a scan of keys. */
 static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, struct vxc_bytes value,
                        const struct vxc_request *write)
 {
@@ -135,8 +136,44 @@ static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, str
 
     return vxc_typed_stores(write->operation) &&
            vxc_slice_equal(vxc_slice_of(write->name), vxc_slice_of(scan->name)) &&
-           vxc_slice_equal(vxc_slice_of(write->value), vxc_slice_of(value)) &&
-           (is_set || vxc_slice_equal(vxc_slice_of(write->key), vxc_slice_of(key)));
+           vxc_slice_equal(vxc_slice_of(is_set ? write->value : write->key), vxc_slice_of(key)) &&
+           (value.data == NULL || vxc_slice_equal(vxc_slice_of(write->value), vxc_slice_of(value)));
+}
+
+/* Fills t->sample from one page. Returns whether any key is valid, including the written ones. */
+static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
+                        const struct vxc_request *written, size_t count)
+{
+    struct vxc_sample *s = &t->sample;
+    struct vxc_bytes first, second;
+    bool has_valid_key = false;
+    unsigned valid = 0;
+
+    s->rows = 0;
+    scan.limit_rows = SAMPLE_ROWS_MAX;
+    scan.limit_bytes = SAMPLE_BYTES_MAX;
+    const bool has_page = look_up(t, scan, t->encodes);
+
+    while (has_page && vxc_rows_next(&t->reply.rows, &first, &second)) {
+        second = scan.what == VXC_ROWS_KEYS ? vxc_bytes(NULL, 0) : second;
+        const struct vxc_value key = vxc_value_parse(vxc_slice_of(first));
+        const struct vxc_value value =
+            second.data != NULL ? vxc_value_parse(vxc_slice_of(second)) : key;
+        bool is_own = false;
+
+        for (size_t i = 0; i < count && !is_own; i++) {
+            is_own = is_written(&scan, first, second, &written[i]);
+        }
+        s->rows += !is_own;
+        has_valid_key = has_valid_key || key.problem == NULL;
+        if (!is_own && key.problem == NULL && value.problem == NULL) {
+            s->key_tag = valid == 0 || s->key_tag == key.tag ? key.tag : 0;
+            s->value_tag = valid == 0 || s->value_tag == value.tag ? value.tag : 0;
+            valid++;
+        }
+    }
+    s->is_tagged = valid > 0 && 2 * valid >= s->rows;
+    return has_valid_key;
 }
 
 const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_request *request,
@@ -144,8 +181,6 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
 {
     struct vxc_request scan = vxc_request(vxc_typed_scan_of(request->operation));
     struct vxc_sample *s = &t->sample;
-    struct vxc_bytes first, second;
-    unsigned valid = 0;
 
     if (s->scan == scan.operation &&
         vxc_slice_equal(vxc_buffer_slice(&s->name), vxc_slice_of(request->name))) {
@@ -156,29 +191,12 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     (void)vxc_typed_check_memory(
         vxc_buffer_append(&s->name, request->name.data, request->name.size));
     scan.name = request->name;
-    scan.what = VXC_ROWS_ENTRIES;
-    scan.limit_rows = SAMPLE_ROWS_MAX;
-    scan.limit_bytes = SAMPLE_BYTES_MAX;
-    if (!look_up(t, scan, t->encodes)) {
-        return s;
+    /* The keys come first, so that a script never transfers the large values of other programs. */
+    scan.what = VXC_ROWS_KEYS;
+    if (read_sample(t, scan, written, count) && scan.operation != VXC_CALL_SET_SCAN) {
+        scan.what = VXC_ROWS_ENTRIES;
+        (void)read_sample(t, scan, written, count);
     }
-    while (vxc_rows_next(&t->reply.rows, &first, &second)) {
-        second = scan.operation == VXC_CALL_SET_SCAN ? first : second;
-        const struct vxc_value key = vxc_value_parse(vxc_slice_of(first));
-        const struct vxc_value value = vxc_value_parse(vxc_slice_of(second));
-        bool is_own = false;
-
-        for (size_t i = 0; i < count && !is_own; i++) {
-            is_own = is_written(&scan, first, second, &written[i]);
-        }
-        s->rows += !is_own;
-        if (!is_own && key.problem == NULL && value.problem == NULL) {
-            s->key_tag = valid == 0 || s->key_tag == key.tag ? key.tag : 0;
-            s->value_tag = valid == 0 || s->value_tag == value.tag ? value.tag : 0;
-            valid++;
-        }
-    }
-    s->is_tagged = valid > 0 && 2 * valid >= s->rows;
     return s;
 }
 
