@@ -60,9 +60,9 @@ displays() {
     cli_wait_until displays '"role":"backup"' vxc status -o json
 }
 
-@test "the verdict names the most severe finding" {
+@test "the verdict names the most severe findings" {
     kill_nodes 3
-    cli_wait_until displays '^The cluster needs attention: unreachable \(member 3\)\.$' vxc status
+    cli_wait_until displays '^The cluster needs attention: .*unreachable \(member 3\); one more failure' vxc status
     kill_nodes 2
     cli_wait_until displays '^The cluster has a critical problem: .+\.$' vxc status
 }

@@ -39,13 +39,16 @@ void vxc_summary_show_verdict(struct vxc_cli *cli, const struct vxc_diagnosis *d
     if (d->count == 0 || worst->severity == VXC_NOTICE) {
         vxc_buffer_format(&out, "The cluster is healthy.\n\n");
     } else {
-        vxc_buffer_format(&out, "The cluster %s: %s",
+        vxc_buffer_format(&out, "The cluster %s",
                           worst->severity == VXC_CRITICAL ? "has a critical problem"
-                                                          : "needs attention",
-                          worst->title);
-        if (worst->members[0] != '\0') {
-            vxc_buffer_format(&out, " (member%s %s)",
-                              strchr(worst->members, ',') != NULL ? "s" : "", worst->members);
+                                                          : "needs attention");
+        for (const struct vxc_finding *f = worst;
+             f < d->findings + d->count && f->severity == worst->severity; f++) {
+            vxc_buffer_format(&out, "%s %s", f == worst ? ":" : ";", f->title);
+            if (f->members[0] != '\0') {
+                vxc_buffer_format(&out, " (member%s %s)",
+                                  strchr(f->members, ',') != NULL ? "s" : "", f->members);
+            }
         }
         vxc_buffer_format(&out, ".\n\n");
     }
