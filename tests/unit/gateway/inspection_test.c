@@ -278,7 +278,7 @@ static void pipelined_connection_lists_yield_to_other_clients(void **state)
 
 static void a_tenant_sees_only_the_connections_of_its_namespace(void **state)
 {
-    struct client own, other, silent, tenant, lost, stranger;
+    static struct client own, other, silent, tenant, lost, stranger; /* outlive a failure */
 
     SET_USER(*state, "ann", {VXC_LEVEL_READ, "shop", ""}, {VXC_LEVEL_READ, "missing", ""});
     enter_as(*state, &own, "shop", "own");
@@ -390,7 +390,7 @@ static const char *found_locks(struct client *c, uint8_t what, uint64_t holder, 
 static void a_search_covers_the_namespaces_that_the_user_may_read(void **state)
 {
     struct world *w = *state;
-    struct client shop, bank, tenant;
+    static struct client shop, bank, tenant; /* outlive a failure */
 
     SET_USER(w, "ann", {VXC_LEVEL_READ, "bank", ""});
     enter(w, &shop, "shop", "");
