@@ -36,6 +36,8 @@ teardown() {
     echo "$configured" >vxc-data/endpoint
     exits 0 vxc ping -o json
     holds ".endpoint == \"$configured\""
+    echo "$NOWHERE" >vxc-data/endpoint
+    eventually_exits 3 "to use it, add: -e $address" "$VXC_BIN/vxc" --timeout 100ms map put m k v
 }
 
 @test "the endpoint file of a killed embedded server is ignored" {

@@ -5,7 +5,7 @@ vxc_layer(cli
         limit.c listing.c map.c member.c member_add.c member_stop.c members.c multimap.c namespace.c
         node.c offline.c parse.c pending_writes.c replace.c session.c set.c simple.c source.c
         state_view.c transfer.c txn.c wait.c watch.c
-        namespace_commands.c registration.c
+        local.c namespace_commands.c registration.c
         check/check.c
         completion/candidates.c completion/completion.c completion/live_names.c
         config/config.c config/config_page.c

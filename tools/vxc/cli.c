@@ -6,14 +6,11 @@
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/credentials.h"
 #include "tools/vxc/installed.h"
-#include "tools/vxc/pending_writes.h"
+#include "tools/vxc/local.h"
 #include "tools/vxc/status/census.h"
-#include "tools/vxc/text/start_line.h"
-#include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -167,6 +164,9 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
     if (remedy != NULL) {
         (void)fprintf(stderr, "  %s\n", remedy);
     }
+    if (status == VXC_EXIT_UNREACHED && !cli->quiet) {
+        vxc_local_suggest_embedded(cli);
+    }
     return status;
 }
 
@@ -233,75 +233,6 @@ int vxc_cli_lease(const struct vxc_cli *cli, uint32_t *lease_ms)
 
 /* ---- the connection ---- */
 
-/* Reads the address that a node writes to its data directory. */
-static int read_endpoint_file(struct vxc_cli *cli, const char *data)
-{
-    char path[PATH_MAX + sizeof "/endpoint"];
-    size_t size = 0;
-
-    (void)snprintf(path, sizeof path, "%s/endpoint", data);
-    FILE *file = fopen(path, "re");
-    if (file != NULL) {
-        size = fread(cli->endpoints, 1, sizeof cli->endpoints - 1, file);
-        (void)fclose(file); /* was only read */
-    }
-    cli->endpoints[size] = '\0';
-    cli->endpoints[strcspn(cli->endpoints, "\r\n")] = '\0';
-    return cli->endpoints[0] == '\0' ? VXC_ENOTFOUND : VXC_OK;
-}
-
-/* The default data directory of the Vert.x manager's embedded server (Directories.java). False if
- * it does not exist. */
-static bool find_embedded_directory(char data[PATH_MAX])
-{
-    const char *state = getenv("XDG_STATE_HOME");
-    const bool has_state = state != NULL && state[0] == '/';
-    const char *base = has_state ? state : getenv("HOME");
-
-    return base != NULL && base[0] == '/' &&
-           snprintf(data, PATH_MAX, "%s%s/vertx-cluster/node", base,
-                    has_state ? "" : "/.local/state") < PATH_MAX &&
-           access(data, X_OK) == 0;
-}
-
-static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
-{
-    struct vxc_buffer word = {0};
-
-    (void)vxc_cli_fail(
-        cli, VXC_EXIT_USAGE,
-        "no cluster address: set -e HOST:PORT or VERTX_CLUSTER_ENDPOINTS, or run vxc in the "
-        "directory that contains ./vxc-data, the default data directory of vxcd");
-    if (embedded != NULL && vxc_start_put_word(&word, embedded) == 0) {
-        (void)fprintf(stderr,
-                      "  the embedded server is not running; start a Vert.x application, or run: "
-                      "vxcd --data %.*s\n",
-                      (int)word.size, (const char *)word.data);
-    }
-    vxc_buffer_free(&word);
-    return VXC_EXIT_USAGE;
-}
-
-/* A killed server leaves its endpoint file, and another one may have its port by now. Only the
- * lock of the directory shows that the file is current. */
-static int find_embedded_server(struct vxc_cli *cli)
-{
-    static bool is_reported; /* a shell runs many commands, and a command may connect twice */
-    char data[PATH_MAX];
-
-    if (!find_embedded_directory(data)) {
-        return fail_without_address(cli, NULL);
-    }
-    if (!vxc_has_running_node(data) || read_endpoint_file(cli, data) != VXC_OK) {
-        return fail_without_address(cli, data);
-    }
-    if (!is_reported && (cli->verbose || vxc_terminal_is(stderr))) {
-        vxc_cli_say(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
-        is_reported = true;
-    }
-    return 0;
-}
-
 static int find_endpoints(struct vxc_cli *cli)
 {
     const char *text = cli->value[VXC_OPTION_ENDPOINTS];
@@ -326,11 +257,7 @@ static int find_endpoints(struct vxc_cli *cli)
         (void)snprintf(cli->endpoints, sizeof cli->endpoints, "%s", text);
         return 0;
     }
-    if (read_endpoint_file(cli, "vxc-data") == VXC_OK ||
-        vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK) {
-        return 0;
-    }
-    return find_embedded_server(cli);
+    return vxc_local_find_endpoint(cli);
 }
 
 void vxc_cli_on_notice(void *data, const struct vxc_notice *notice)

@@ -277,8 +277,9 @@ struct vxc_cli {
     struct vxc_chosen *chosen; /* the context (context/context.h); NULL = none */
     struct vxc_reply kept;     /* of the last call; freed at the end */
     char endpoints[1024];
-    char doing[256]; /* "map put greetings", for messages */
-    void *data;      /* of on_notice */
+    bool precedes_embedded; /* they are those of a local node that was found first (local.h) */
+    char doing[256];        /* "map put greetings", for messages */
+    void *data;             /* of on_notice */
     void (*on_notice)(void *data,
                       const struct vxc_notice *notice); /* set before the client is made */
     struct vxc_buffer inputs[4]; /* values read from files, decoded keys; freed at the end */
