@@ -110,7 +110,9 @@ static void put_item(struct model *m, uint16_t kind, const struct vxc_command *c
                               .key = model_intern(m, c->key)};
     }
     item->value = kind == VXC_WATCH_SET ? vxc_slice(NULL, 0) : model_intern(m, c->value);
-    item->due_ms = kind == VXC_WATCH_MAP && c->a != 0 ? m->stamp_ms + (uint64_t)c->a : 0;
+    if (c->a != VXC_COMMAND_KEEP_TTL) {
+        item->due_ms = kind == VXC_WATCH_MAP && c->a != 0 ? m->stamp_ms + (uint64_t)c->a : 0;
+    }
 }
 
 /* Removes all elements, or only those of one key; how many they were. */
@@ -130,10 +132,11 @@ static int64_t drop_items(struct model *m, uint16_t kind, const struct vxc_comma
 
 /* ---- maps, sets, multimaps, counters ---- */
 
-bool model_has_bad_ttl(const struct vxc_command *c)
+bool model_has_bad_ttl(const struct model *m, const struct vxc_command *c)
 {
-    return c->a < 0 && (c->op == VXC_OP_MAP_PUT || c->op == VXC_OP_MAP_PUT_IF_ABSENT ||
-                        c->op == VXC_OP_MAP_REPLACE || c->op == VXC_OP_MAP_REPLACE_IF);
+    return c->a < 0 && !(c->a == VXC_COMMAND_KEEP_TTL && m->upgraded) &&
+           (c->op == VXC_OP_MAP_PUT || c->op == VXC_OP_MAP_PUT_IF_ABSENT ||
+            c->op == VXC_OP_MAP_REPLACE || c->op == VXC_OP_MAP_REPLACE_IF);
 }
 
 static void apply_map(struct model *m, const struct vxc_command *c, struct model_result *out)
@@ -143,7 +146,7 @@ static void apply_map(struct model *m, const struct vxc_command *c, struct model
     bool put = c->op == VXC_OP_MAP_PUT || (c->op == VXC_OP_MAP_PUT_IF_ABSENT && item == NULL);
     bool remove = c->op == VXC_OP_MAP_REMOVE;
 
-    if (model_has_bad_ttl(c)) {
+    if (model_has_bad_ttl(m, c)) {
         out->result.code = VXC_EINVAL;
         return;
     }
@@ -319,7 +322,7 @@ static void apply_transaction(struct model *m, const struct vxc_command *t,
     list = holds ? t->value : t->expect;
     must(vxc_list_read_head(list, &count, &rest));
     for (uint32_t i = 0; i < count && model_nested_next(&rest, t->namespace_id, &c); i++) {
-        if (model_has_bad_ttl(&c)) {
+        if (model_has_bad_ttl(m, &c)) {
             out->result = (struct vxc_result){.code = VXC_EINVAL};
             return;
         }

@@ -123,7 +123,7 @@ static int refusal_of(struct model *m, const struct vxc_command *c)
         lock = model_find_lock(m, c->namespace_id, c->name);
         return lock != NULL && (lock->holder != 0 || lock->waiter_count != 0) ? VXC_EBUSY : 0;
     }
-    return model_has_bad_ttl(c) ? VXC_EINVAL : 0;
+    return model_has_bad_ttl(m, c) ? VXC_EINVAL : 0;
 }
 
 void model_apply_sync(struct model *m, const struct vxc_command *sync, struct model_result *out)

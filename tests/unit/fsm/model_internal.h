@@ -121,7 +121,7 @@ bool model_nested_next(struct vxc_slice *rest, uint64_t space, struct vxc_comman
 
 /* ---- commands (model.c, model_lock.c, model_registration.c, model_cluster.c) ---- */
 
-bool model_has_bad_ttl(const struct vxc_command *c);
+bool model_has_bad_ttl(const struct model *m, const struct vxc_command *c);
 /* False when it is none of maps, sets, multimaps and counters. */
 bool model_apply_data(struct model *m, const struct vxc_command *c, struct model_result *out);
 void model_apply_lock(struct model *m, const struct vxc_command *c, struct model_result *out);

@@ -310,7 +310,7 @@ static void fill_data(struct world *w, struct vxc_command *c)
         c->a = one_in(w, 8) ? INT64_MAX : (int64_t)roll(w, 3) - 1;
         c->b = roll(w, 3);
     } else if (one_in(w, 3)) {
-        c->a = one_in(w, 10) ? -1 : (int64_t)roll(w, 40);
+        c->a = one_in(w, 10) ? -1 : one_in(w, 5) ? VXC_COMMAND_KEEP_TTL : (int64_t)roll(w, 40);
     }
 }
 
