@@ -111,6 +111,7 @@ vxc_script(cluster/replay_upgrade RELEASES REQUIRES build.releases)
 vxc_script(cluster/rollback RELEASES REQUIRES build.releases)
 vxc_script(cluster/upgrade_expiry RELEASES REQUIRES build.releases)
 vxc_script(node/admin_upgrade REQUIRES build.releases)
+vxc_script(node/inspect_released REQUIRES build.releases)
 vxc_script(install/abi)
 vxc_script(install/released_programs RELEASES)
 

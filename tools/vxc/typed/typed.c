@@ -1,11 +1,13 @@
 #include "tools/vxc/typed/typed.h"
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/json_view.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
 #include "client/payload.h"
+#include "storage/state/row.h"
 #include "tools/vxc/source.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
@@ -200,25 +202,48 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     return s;
 }
 
-bool vxc_typed_ttl(struct vxc_typed *t, const struct vxc_request *request, uint64_t *ttl_ms)
+/* One page usually has the entry. More are needed if a server before 0.5.0 ignores the prefix,
+ * and for very long keys, which are ordered only by their first bytes. */
+static bool find_expiry(struct vxc_typed *t, const struct vxc_request *request,
+                        uint64_t *expires_ms)
 {
+    const uint64_t deadline_ms = vxc_clock_now_ms() + LOOKUP_MS_MAX;
     struct vxc_request scan = vxc_request(VXC_CALL_MAP_SCAN);
-    struct vxc_bytes key, value;
+    const struct vxc_slice wanted = vxc_slice_of(request->key);
+    struct vxc_reply previous = {0};
+    struct vxc_bytes key = {0}, value;
     bool is_found = false;
 
     scan.name = request->name;
     scan.what = VXC_ROWS_TIMED_ENTRIES;
-    scan.limit_rows = SAMPLE_ROWS_MAX; /* very long keys with one prefix are in no order */
+    scan.limit_rows = SAMPLE_ROWS_MAX;
     scan.limit_bytes = SAMPLE_BYTES_MAX;
-    vxc_source_set_prefix(&scan, vxc_slice_of(request->key));
-    if (!look_up(t, scan, false)) {
-        return false;
+    vxc_source_set_prefix(&scan, wanted);
+    while (look_up(t, scan, false)) {
+        while (!is_found && vxc_rows_next(&t->reply.rows, &key, &value)) {
+            is_found = vxc_slice_equal(vxc_slice_of(key), wanted) && value.size >= EXPIRY_SIZE;
+        }
+        *expires_ms = is_found ? vxc_load_u64(value.data) : 0;
+        if (is_found || t->reply.next.data == NULL || vxc_clock_now_ms() >= deadline_ms ||
+            (wanted.size <= VXC_ROW_KEY_PLAIN_MAX &&
+             vxc_slice_compare(vxc_slice_of(key), wanted) > 0)) {
+            break;
+        }
+        vxc_reply_free(&previous);
+        previous = t->reply;
+        t->reply = (struct vxc_reply){0};
+        key = vxc_bytes(NULL, 0);
+        scan.cursor = previous.next;
+        scan.limit_rows = scan.limit_bytes = 0;
     }
-    while (!is_found && vxc_rows_next(&t->reply.rows, &key, &value)) {
-        is_found = vxc_slice_equal(vxc_slice_of(key), vxc_slice_of(request->key)) &&
-                   value.size >= EXPIRY_SIZE;
-    }
-    const uint64_t expires_ms = is_found ? vxc_load_u64(value.data) : 0;
+    vxc_reply_free(&previous);
+    return is_found;
+}
+
+bool vxc_typed_ttl(struct vxc_typed *t, const struct vxc_request *request, uint64_t *ttl_ms)
+{
+    uint64_t expires_ms = 0;
+    const bool is_found = find_expiry(t, request, &expires_ms);
 
     if (expires_ms == 0) {
         *ttl_ms = 0;
