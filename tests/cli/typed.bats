@@ -78,19 +78,19 @@ requests() {
     prints $'KEY TTL  TYPE       VALUE\nl:1 4d3h JsonObject {"a":"\\n"}\ns:b      Character  A'
     typed 0 vxc map keys listed --limit 1
     prints $'KEY TYPE\nl:1 Long'
-    vxc set add listed --value64 "$(vector uuid | base64 -w0)"
+    vxc set add listed --value64 "$(vector enum | base64 -w0)"
     typed 0 vxc set values listed
-    shows "--value64 $(vector uuid | base64 -w0) java.util.UUID"
+    shows "--value64 $(vector enum | base64 -w0) java.util.concurrent.TimeUnit"
 }
 
 @test "web sessions and Java objects are readable in get, listings, dump and watch" {
     vector session | vxc map put sessions s:abc -
-    vector uuid | vxc map put sessions s:id -
+    vector enum | vxc map put sessions s:id -
     typed 0 vxc map get sessions abc
     shows 'type web session'
     shows '{"data":{"cart":{"tea":2}'
     typed 0 vxc map values sessions
-    shows 'java.util.UUID (80 bytes)'
+    shows 'java.util.concurrent.TimeUnit (86 bytes)'
     typed 0 vxc dump
     shows '"value_type":"web session","value_display":{"data":{"cart"'
     exits 0 vxc dump -o table
@@ -262,6 +262,26 @@ requests() {
     says 'both as String and as Integer'
     exits 0 vxc map remove types 1 --type String
     exits 3 vxc -e "$NOWHERE" --timeout 100ms map put types 1 6 --type auto
+}
+
+@test "a UUID key is shown, found and corrected by its text" {
+    id=01234567-89ab-cdef-fedc-ba9876543210
+    vxc map put orders "$(vector uuid | base64 -w0)" 'j:{"n":1}' --key64 --ttl 100h
+    typed 0 vxc map keys orders --prefix $id
+    shows "$id java.util.UUID"
+    typed 0 vxc map get orders $id
+    prints "vxc: key $id, type JsonObject, expires in 4d3h"$'\n{"n":1}'
+    typed 7 vxc map put orders $id '{"n":2}'
+    follow_suggestion
+    vxc map put orders "${id/0/f}" '{"n":3}' --type auto
+    vxc map export orders --type auto >orders.jsonl
+    jq -se 'map([.key[:2], .key_type, .value.n, .ttl_ms > 0]) ==
+        [["01", "java.util.UUID", 2, true], ["f1", "java.util.UUID", 3, false]]' orders.jsonl
+    typed 1 vxc map remove orders $id
+    follow_suggestion
+    exits 0 vxc map contains orders "${id/0/f}" --type UUID
+    exits 0 vxc map size orders
+    prints 1
 }
 
 @test "an export with --type is readable, and its import restores every byte" {

@@ -12,6 +12,13 @@
 
 #define DIGITS     "0123456789"
 #define HEX_DIGITS "0123456789abcdefABCDEF"
+#define UUID_TEXT  "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+#define UUID_SIZE  16u /* bytes of its two halves, the less significant one first */
+
+/* Every serialized java.util.UUID consists of these bytes and its two halves. */
+static const char uuid_header[] = "o:\xac\xed\0\x05sr\0\x0ejava.util.UUID"
+                                  "\xbc\x99\x03\xf7\x98m\x85/\x02\0\x02"
+                                  "J\0\x0cleastSigBitsJ\0\x0bmostSigBitsxp";
 
 struct type {
     char tag;
@@ -38,6 +45,7 @@ static const struct type types[] = {
     {'a', "JsonArray", "is not a JSON array", 0, 0},
     {'k', "ClusterSerializable", "has no class name", 0, 0},
     {'o', "Serializable", "is not a Java serialization stream", 0, 0},
+    {VXC_VALUE_UUID, "java.util.UUID", NULL, 0, 0},
 };
 
 static const struct type *find_type(char tag)
@@ -57,13 +65,17 @@ const char *vxc_value_tag_name(char tag)
     return type == NULL ? NULL : type->name;
 }
 
+static bool is_named(struct vxc_slice name, const char *known)
+{
+    return name.size == strlen(known) &&
+           strncasecmp((const char *)name.data, known, name.size) == 0;
+}
+
 char vxc_value_tag_of(struct vxc_slice name)
 {
     for (const char *tag = VXC_VALUE_KEY_TAGS; *tag != '\0'; tag++) {
-        const char *known = vxc_value_tag_name(*tag);
-
-        if (name.size == strlen(known) &&
-            strncasecmp((const char *)name.data, known, name.size) == 0) {
+        if (is_named(name, vxc_value_tag_name(*tag)) ||
+            (*tag == VXC_VALUE_UUID && is_named(name, "UUID"))) {
             return *tag;
         }
     }
@@ -209,10 +221,14 @@ struct vxc_value vxc_value_parse(struct vxc_slice bytes)
     const struct type *type = has_colon ? find_type((char)bytes.data[0]) : NULL;
     struct vxc_value value = {.problem = "has no type tag", .payload = bytes};
 
-    if (type != NULL) {
+    if (type != NULL && type->tag != VXC_VALUE_UUID) {
         value.tag = type->tag;
         value.payload = vxc_slice(bytes.data + VXC_VALUE_TAG_SIZE, bytes.size - VXC_VALUE_TAG_SIZE);
         value.problem = check_payload(type, &value) ? NULL : type->problem;
+    }
+    if (bytes.size == sizeof uuid_header - 1 + UUID_SIZE &&
+        memcmp(bytes.data, uuid_header, sizeof uuid_header - 1) == 0) {
+        value.tag = VXC_VALUE_UUID;
     }
     return value;
 }
@@ -294,6 +310,20 @@ static int append_utf16(struct vxc_slice bytes, size_t end, struct vxc_buffer *o
     return rv;
 }
 
+static int append_uuid_text(const uint8_t halves[UUID_SIZE], struct vxc_buffer *out)
+{
+    char text[] = UUID_TEXT;
+
+    for (unsigned i = 0, digit = UUID_SIZE; text[i] != '\0'; i++) {
+        if (text[i] != '-') {
+            const uint8_t byte = halves[digit / 2 % UUID_SIZE];
+
+            text[i] = HEX_DIGITS[digit++ % 2 == 0 ? byte >> 4 : byte & 0xf];
+        }
+    }
+    return vxc_buffer_append(out, text, strlen(text));
+}
+
 /* Whether bytes of an unknown format look like text. */
 static bool is_text(struct vxc_slice bytes)
 {
@@ -319,6 +349,9 @@ static int append_text(const struct vxc_value *value, size_t end, struct vxc_buf
     }
     if (vxc_value_is_former_id(value)) {
         return vxc_value_former_id_text(value, out);
+    }
+    if (value->tag == VXC_VALUE_UUID) {
+        return append_uuid_text(payload.data + payload.size - UUID_SIZE, out);
     }
     if (valid && value->tag == 'u') {
         return append_utf16(payload, end, out);
@@ -372,6 +405,27 @@ static int append_real(struct vxc_slice text, bool single, struct vxc_buffer *ou
     return vxc_buffer_append(out, java, strlen(java));
 }
 
+static int append_uuid(struct vxc_slice text, struct vxc_buffer *out)
+{
+    uint8_t stored[sizeof uuid_header - 1 + UUID_SIZE] = {0};
+    uint8_t *halves = stored + sizeof uuid_header - 1;
+    unsigned digit = UUID_SIZE;
+
+    memcpy(stored, uuid_header, sizeof uuid_header - 1);
+    for (const char *expected = UUID_TEXT; *expected != '\0'; expected++) {
+        if (skip(&text, *expected == '-' ? "-" : HEX_DIGITS, 1) == 0) {
+            return VXC_EINVAL;
+        }
+        if (*expected != '-') {
+            const int c = text.data[-1] | 0x20;
+            uint8_t *byte = &halves[digit++ / 2 % UUID_SIZE];
+
+            *byte = (uint8_t)(*byte << 4 | (c >= 'a' ? c - 'a' + 10 : c - '0'));
+        }
+    }
+    return text.size > 0 ? VXC_EINVAL : vxc_buffer_append(out, stored, sizeof stored);
+}
+
 static int append_payload(const struct type *type, struct vxc_slice text, bool element,
                           struct vxc_buffer *out)
 {
@@ -408,10 +462,29 @@ int vxc_value_encode(char tag, struct vxc_slice text, bool element, struct vxc_b
     if (tag == 0 || strchr(VXC_VALUE_KEY_TAGS, tag) == NULL) {
         return VXC_EINVAL;
     }
+    if (tag == VXC_VALUE_UUID) {
+        return append_uuid(text, out);
+    }
     rv = vxc_buffer_append(out, prefix, sizeof prefix);
     rv = rv != VXC_OK ? rv : append_payload(find_type(tag), text, element, out);
     out->size = rv == VXC_OK ? out->size : start;
     return rv;
+}
+
+int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *prefix)
+{
+    const char tagged[VXC_VALUE_TAG_SIZE] = {tag, ':'};
+
+    vxc_buffer_clear(prefix);
+    if (tag == VXC_VALUE_UUID) {
+        return append_uuid(typed, prefix);
+    }
+    int rv = vxc_buffer_append(prefix, tagged, tag != 0 ? sizeof tagged : 0);
+
+    rv = rv != VXC_OK ? rv : vxc_buffer_append(prefix, typed.data, typed.size);
+    return rv == VXC_OK && tag != 0 && vxc_slice_has_prefix(vxc_buffer_slice(prefix), typed)
+               ? VXC_EINVAL
+               : rv;
 }
 
 bool vxc_value_next_key(struct vxc_slice typed, bool element, unsigned *position,

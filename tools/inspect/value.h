@@ -13,7 +13,11 @@
 
 #define VXC_VALUE_TAG_SIZE  2u   /* bytes of "s:" */
 #define VXC_VALUE_TYPE_SIZE 160u /* bytes for a type name; a longer class name is truncated */
-#define VXC_VALUE_KEY_TAGS  "slihydftcjabB" /* the types that text can express, likeliest first */
+#define VXC_VALUE_KEY_TAGS  "slihydftcjabBU" /* the types that text can express, likeliest first */
+
+/* Stands for the tag o: in a java.util.UUID, which is a common key and has a fixed layout. It is
+ * never stored. */
+#define VXC_VALUE_UUID 'U'
 
 /* Stored bytes, classified. The slices borrow from them. */
 struct vxc_value {
@@ -30,9 +34,9 @@ struct vxc_value vxc_value_parse(struct vxc_slice bytes);
  * in printable ASCII. Returns `name`. */
 const char *vxc_value_type(const struct vxc_value *value, char name[VXC_VALUE_TYPE_SIZE]);
 
-/* Appends the value for a reader: text, a number or JSON as it is stored, a web session as a JSON
- * object, and "(12 bytes)" for anything else. The result is UTF-8, but may contain control
- * characters. Beyond size_max bytes it is cut, and ends with "…". 0 or VXC_ENOMEM. */
+/* Appends the value for a reader: text, a number or JSON as it is stored, a UUID as text, a web
+ * session as a JSON object, and "(12 bytes)" for anything else. The result is UTF-8, but may have
+ * control characters. Beyond size_max bytes it is cut, and ends with "…". 0 or VXC_ENOMEM. */
 int vxc_value_text(const struct vxc_value *value, size_t size_max, struct vxc_buffer *out);
 
 /* Whether vxc_value_text() without a limit yields a JSON object or array. */
@@ -47,6 +51,11 @@ char vxc_value_tag_of(struct vxc_slice name);
  * set, or a key or value of a multimap, whose JSON is normalized and has sorted fields. 0,
  * VXC_EINVAL if the type cannot hold the text (nothing is appended), or VXC_ENOMEM. */
 int vxc_value_encode(char tag, struct vxc_slice text, bool element, struct vxc_buffer *out);
+
+/* Sets *prefix to the stored beginning of the keys with this tag whose text begins with `typed`.
+ * Tag 0 stands for `typed` itself. 0, VXC_ENOMEM, or VXC_EINVAL if there is nothing to search: the
+ * prefix for tag 0 covers these keys, or `typed` is not a whole UUID. */
+int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *prefix);
 
 /* Iterates over the stored keys that a user may mean by `typed`: "color" is s:color, and "17" is
  * s:17, l:17, i:17 and so on. `typed` itself is not among them. *position is 0 before the first

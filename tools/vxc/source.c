@@ -7,6 +7,7 @@
 #include "client/payload.h"
 #include "fsm/fsm.h"
 #include "storage/state/table.h"
+#include "tools/inspect/value.h"
 #include "tools/vxc/snapshot/snapshot.h"
 #include "tools/vxc/text/text.h"
 #include "wire/codec.h"
@@ -135,20 +136,17 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *p
                             struct vxc_buffer *prefix)
 {
     /* The tags of readable payloads, in key order. The first pass has no tag. */
-    static const char tags[] = " Babdfhijlsty";
+    static const char tags[] = "\0BabdfhijlUsty";
     const char *text = cli->value[VXC_OPTION_PREFIX] != NULL ? cli->value[VXC_OPTION_PREFIX] : "";
     const bool is_decoded = of_keys && (cli->out.terminal || vxc_cli_has(cli, VXC_OPTION_TYPE));
 
     while (*position < (is_decoded ? sizeof tags - 1 : 1)) {
-        const char tag[] = {tags[(*position)++], ':'};
+        const int rv = vxc_value_key_prefix(tags[(*position)++], vxc_slice_of_string(text), prefix);
 
-        vxc_buffer_clear(prefix);
-        if (vxc_buffer_append(prefix, tag, *position > 1 ? sizeof tag : 0) != VXC_OK ||
-            vxc_buffer_append(prefix, text, strlen(text)) != VXC_OK) {
+        if (rv == VXC_ENOMEM) {
             vxc_fatal("out of memory while reading --prefix");
         }
-        if (*position == 1 ||
-            !vxc_slice_has_prefix(vxc_buffer_slice(prefix), vxc_slice_of_string(text))) {
+        if (rv == VXC_OK) {
             return true;
         }
     }

@@ -84,7 +84,13 @@ void vxc_show_text(struct vxc_buffer *out, struct vxc_slice stored)
 
 void vxc_show_key(struct vxc_buffer *out, struct vxc_slice stored, const char *option)
 {
-    if (vxc_text_is_printable(stored) || vxc_value_parse(stored).problem != NULL) {
+    const struct vxc_value key = vxc_value_parse(stored);
+
+    if (key.tag == VXC_VALUE_UUID) {
+        vxc_show_text(out, stored);
+        return;
+    }
+    if (vxc_text_is_printable(stored) || key.problem != NULL) {
         (void)vxc_typed_check_memory(vxc_text_escape(out, stored));
         return;
     }
@@ -166,7 +172,7 @@ bool vxc_show_is_object(struct vxc_slice stored)
 {
     const struct vxc_value value = vxc_value_parse(stored);
 
-    return value.problem == NULL ? is_one_of(value.tag, "ko") : vxc_value_is_json(&value);
+    return value.problem == NULL ? is_one_of(value.tag, "koU") : vxc_value_is_json(&value);
 }
 
 void vxc_show_dump_row(struct vxc_buffer *out, struct vxc_slice row)

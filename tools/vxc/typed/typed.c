@@ -45,7 +45,7 @@ static int read_type(struct vxc_cli *cli, struct vxc_slice name, bool is_allowed
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "--type \"%s\": expected TYPE or KEYTYPE,VALUETYPE, each one of auto, "
                             "String, Long, Integer, Short, Byte, Double, Float, Boolean, "
-                            "Character, JsonObject, JsonArray, byte[] and Buffer",
+                            "Character, JsonObject, JsonArray, UUID, byte[] and Buffer",
                             cli->value[VXC_OPTION_TYPE]);
     }
     return 0;
@@ -350,7 +350,7 @@ static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
     tags[0] = tags[1] = 0;
     while (tags[1] == 0 && vxc_value_next_key(text, a->is_element, &position, &candidate)) {
         if (exists(t, request, a, vxc_buffer_slice(&candidate))) {
-            tags[tags[0] != 0] = (char)candidate.data[0];
+            tags[tags[0] != 0] = vxc_value_parse(vxc_buffer_slice(&candidate)).tag;
         }
     }
     vxc_buffer_free(&candidate);
@@ -372,7 +372,7 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     if ((given.problem == NULL || t->accepts_untagged) && exists(t, request, a, bytes)) {
         return true;
     }
-    if (!is_stored_form || strchr("ucko", given.tag) == NULL) { /* else the payload is no text */
+    if (!is_stored_form || strchr("uckoU", given.tag) == NULL) { /* else the payload is no text */
         find_tags(t, request, a, text, tags);
     }
     if (tags[1] != 0 && t->encodes) {

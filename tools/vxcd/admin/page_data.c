@@ -147,10 +147,8 @@ static bool prepare_keys(struct page_query *q, const struct page_arguments *argu
 {
     const int type = type_of(arguments);
 
-    vxc_buffer_clear(&q->scratch);
-    if ((part > 0 && (vxc_buffer_put_u8(&q->scratch, (uint8_t)VXC_VALUE_KEY_TAGS[part - 1]) != 0 ||
-                      vxc_buffer_put_u8(&q->scratch, ':') != 0)) ||
-        vxc_buffer_append(&q->scratch, arguments->prefix.data, arguments->prefix.size) != 0) {
+    if (vxc_value_key_prefix((char)(part == 0 ? 0 : VXC_VALUE_KEY_TAGS[part - 1]),
+                             vxc_slice_of(arguments->prefix), &q->scratch) != 0) {
         return false;
     }
     const struct vxc_bytes prefix = vxc_bytes(q->scratch.data, q->scratch.size);
@@ -159,7 +157,7 @@ static bool prepare_keys(struct page_query *q, const struct page_arguments *argu
     request->name = arguments->name;
     request->what = type == MAP ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_KEYS;
     page_set_prefix(request, prefix);
-    return part == 0 || !page_has_prefix(prefix, arguments->prefix); /* else part 0 has them */
+    return true;
 }
 
 static json_t *convert_key(struct page_query *q, const struct page_arguments *arguments,

@@ -37,6 +37,7 @@ class ValueVectorsTest {
             assertEquals(fields[1], escape(VALUES.encode(object(fields[4]))));
         } else if (!fields[3].equals("-")) {
             Object value = fields[1].equals("c") ? (Object) fields[2].charAt(0)
+                    : fields[1].equals("U") ? UUID.fromString(fields[2])
                     : VALUES.decode(unescape(fields[1] + ":" + (fields[2].equals("%") ? "" : fields[2])));
             byte[] bytes = fields[0].equals("element") ? new Elements(VALUES).encode(value) : VALUES.encode(value);
             assertEquals(escape(unescape(fields[3])), escape(bytes));
@@ -55,7 +56,7 @@ class ValueVectorsTest {
     private static Object object(String name) throws ReflectiveOperationException {
         switch (name) {
             case "uuid":
-                return new UUID(1, 2);
+                return new UUID(0x0123456789abcdefL, 0xfedcba9876543210L);
             case "enum":
                 return TimeUnit.DAYS;
             case "array":
