@@ -124,7 +124,8 @@ requests() {
     typed 7 vxc map put fix l:17 'j:{"b":'
     shows 'the value has the tag j: but is not a JSON object'
     [[ $output != *use:* ]]
-    typed 7 vxc map put fix $'\e[0m' '{}'
+    vxc map put fix-text s:a 'j:{}'
+    typed 7 vxc map put fix-text $'\e[0m' '{}'
     shows 'add --type auto'
     typed 7 vxc map put fix s:17 'j:{}'
     shows 'the key already exists with the type Long'
@@ -253,15 +254,39 @@ requests() {
     exits 0 vxc map get types 3 --type auto -o json
     prints '{"key":3,"key_type":"Integer","value":true,"value_type":"Boolean"}'
     exits 2 vxc map put types 1 six --type auto
-    says 'the current value has the type Long'
+    says 'the value is not a valid Long, unlike the current one'
     exits 2 vxc map put types 1 six --type Long
     exits 2 vxc map put types 1 6 --type Number
     exits 2 vxc map entries types --type Long
     vxc map put types s:1 s:other
+    typed 0 vxc map get types 1
+    shows 'key s:1, type String, no TTL; --type Integer selects another key with this text'
     exits 2 vxc map remove types 1 --type auto
     says 'both as String and as Integer'
     exits 0 vxc map remove types 1 --type String
     exits 3 vxc -e "$NOWHERE" --timeout 100ms map put types 1 6 --type auto
+}
+
+@test "--type auto does not add a type to a collection" {
+    vxc map put strict l:1 'j:{}'
+    exits 2 vxc map put strict two '{}' --type auto
+    says 'the key is not a valid Long, unlike the existing ones; to store another type, name it with --type'
+    exits 2 vxc map put strict 2 '{"a":' --type auto
+    says 'the value is not a valid JsonObject'
+    exits 2 vxc txn --type auto <<<'{"then":[{"op":"map put","map":"strict","key":"two","value":"{}"}]}'
+    exits 2 vxc map import strict - --type auto <<<'{"key":"two","value":{}}'
+    says '"key" is not a valid Long; to store another type, name it in "key_type"'
+    typed 7 vxc map put strict two '{}'
+    [[ $output != *use:* ]]
+    exits 1 vxc map get strict two --type auto
+    exits 4 vxc map replace-if strict 1 other '{}' --type auto
+    exits 0 vxc map size strict
+    prints 1
+    vxc map put strict two text --type String,String
+    exits 2 vxc map put fresh a '{"a":' --type auto
+    vxc set add strict --value64 "$(vector enum | base64 -w0)"
+    exits 2 vxc set add strict DAYS --type auto
+    says 'only Java can write'
 }
 
 @test "a UUID key is shown, found and corrected by its text" {

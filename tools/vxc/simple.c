@@ -371,6 +371,10 @@ static void describe_entry(struct vxc_typed *typed, const struct vxc_request *re
         vxc_buffer_format(&text, ", %s%s", ttl_ms != 0 ? "expires in " : "no TTL",
                           ttl_ms != 0 ? vxc_duration_text(ttl_ms, word) : "");
     }
+    if (typed->other_tag != 0) {
+        vxc_buffer_format(&text, "; --type %s selects another key with this text",
+                          vxc_value_tag_name(typed->other_tag));
+    }
     if (text.size > 0) {
         vxc_cli_say(typed->cli, "%.*s", (int)text.size - 2, (const char *)text.data + 2);
     }

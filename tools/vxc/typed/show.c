@@ -251,9 +251,7 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
     const bool is_key = field[0] == 'k';
     const struct vxc_slice named = vxc_json_member(line, is_key ? "key_type" : "value_type");
     const char implied = implied_tag(json);
-    const char shared = (char)(!t->sample.is_tagged ? 0
-                               : is_key             ? t->sample.key_tag
-                                                    : t->sample.value_tag);
+    const char shared = vxc_sample_tag(&t->sample, is_key);
     char tag = (char)(is_key ? t->key_tag : t->value_tag);
     struct vxc_buffer string = {0};
     struct vxc_buffer stored = {0};
@@ -270,10 +268,7 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
             is_key || implied == 's' ||
             (is_one_of(implied, NUMBER_TAGS) && is_one_of(shared, NUMBER_TAGS));
 
-        tag = (char)(may_convert && vxc_value_encode(shared, text, is_element, &stored) == VXC_OK
-                         ? shared
-                         : implied);
-        vxc_buffer_clear(&stored);
+        tag = (char)(may_convert && shared != 0 ? shared : implied);
     }
     is_encoded =
         is_encoded && vxc_typed_check_memory(vxc_value_encode(tag, text, is_element, &stored));
@@ -286,8 +281,9 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
         (void)snprintf(t->problem, sizeof t->problem,
                        "\"%s_type\" must be a type that --type accepts, such as \"String\"", field);
     } else {
-        (void)snprintf(t->problem, sizeof t->problem, "\"%s\" is not a valid %s", field,
-                       vxc_value_tag_name(tag));
+        (void)snprintf(t->problem, sizeof t->problem,
+                       "\"%s\" is not a valid %s; to store another type, name it in \"%s_type\"",
+                       field, vxc_value_tag_name(tag), field);
     }
     vxc_buffer_free(&string);
     vxc_buffer_free(&stored);

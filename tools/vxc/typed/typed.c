@@ -15,6 +15,8 @@
 #include <stdarg.h>
 #include <strings.h>
 
+#define OTHER_TYPE "; to store another type, name it with --type"
+
 enum {
     SAMPLE_ROWS_MAX = 16,            /* a few foreign entries do not hide the encoding */
     SAMPLE_BYTES_MAX = 64 * VXC_KIB, /* large values make the sample shorter, not slower */
@@ -202,6 +204,13 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     return s;
 }
 
+char vxc_sample_tag(const struct vxc_sample *sample, bool of_keys)
+{
+    const char tag = (char)(of_keys ? sample->key_tag : sample->value_tag);
+
+    return (char)(!sample->is_tagged ? 0 : tag == 'u' ? 's' : tag);
+}
+
 /* One page usually has the entry. More are needed if a server before 0.5.0 ignores the prefix,
  * and for very long keys, which are ordered only by their first bytes. */
 static bool find_expiry(struct vxc_typed *t, const struct vxc_request *request,
@@ -303,22 +312,39 @@ static bool set_requested(struct vxc_typed *t, const struct argument *a)
            fail(t, "the %s is not a valid %s", a->noun, vxc_value_tag_name(a->tag));
 }
 
-/* For an argument that has no existing counterpart. */
+static bool is_written_by_java_only(char tag)
+{
+    return tag == 'k' || tag == 'o';
+}
+
+/* For an argument that has no existing counterpart. An application usually declares one key type
+ * and one value type, so a write never introduces another one by itself. */
 static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
                     const struct argument *a)
 {
     const struct vxc_slice text = vxc_slice_of(*a->bytes);
     const struct vxc_value given = vxc_value_parse(text);
     const struct vxc_sample *sample = vxc_typed_sample(t, request, NULL, 0);
-    const char shared = (char)(!sample->is_tagged ? 0
-                               : a->is_key        ? sample->key_tag
-                                                  : sample->value_tag);
+    const bool is_stored = vxc_typed_stores(request->operation) && a->bytes != &request->expected;
+    const int first = text.size > 0 ? text.data[0] : 0;
+    const char json = (char)(first == '{' ? 'j' : first == '[' ? 'a' : 0);
+    const char shared = vxc_sample_tag(sample, a->is_key);
 
     if (!t->encodes && given.tag != 0 && shared != 's') {
         return fail(t, "%s", ""); /* a mistake in the payload, which only the user can correct */
     }
-    return set(t, a, shared, text) || set(t, a, 'j', text) || set(t, a, 'a', text) ||
-           set(t, a, 's', text) ||
+    if (set(t, a, (char)(shared != 0 ? shared : json), text)) {
+        return true;
+    }
+    if (is_stored && is_written_by_java_only(shared)) {
+        return fail(t, "the other %ss are objects that only Java can write" OTHER_TYPE, a->noun);
+    }
+    if (is_stored && (shared != 0 || json != 0)) {
+        return fail(t, "the %s is not a valid %s%s" OTHER_TYPE, a->noun,
+                    vxc_value_tag_name((char)(shared != 0 ? shared : json)),
+                    shared != 0 ? ", unlike the existing ones" : "");
+    }
+    return set(t, a, 'j', text) || set(t, a, 'a', text) || set(t, a, 's', text) ||
            fail(t, "the %s is not UTF-8, so it needs the type byte[] or Buffer", a->noun);
 }
 
@@ -375,6 +401,7 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     if (!is_stored_form || strchr("uckoU", given.tag) == NULL) { /* else the payload is no text */
         find_tags(t, request, a, text, tags);
     }
+    t->other_tag = (char)(a->is_key ? tags[1] : t->other_tag);
     if (tags[1] != 0 && t->encodes) {
         return fail(t, "the %s exists both as %s and as %s; name its type with --type", a->noun,
                     vxc_value_tag_name(tags[0]), vxc_value_tag_name(tags[1]));
@@ -413,9 +440,11 @@ static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request
     if (a->bytes == &request->expected) {
         return set_new(t, request, a); /* the comparison fails, as it should */
     }
-    return fail(t, "the current value has the type %s, which %s", vxc_value_type(&old, type),
-                old.tag == 'k' || old.tag == 'o' ? "only Java can write"
-                                                 : "cannot hold the new value");
+    return fail(t,
+                is_written_by_java_only(old.tag)
+                    ? "the current value has the type %s, which only Java can write" OTHER_TYPE
+                    : "the value is not a valid %s, unlike the current one" OTHER_TYPE,
+                vxc_value_type(&old, type));
 }
 
 static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
@@ -451,6 +480,7 @@ bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
     bool is_resolved = true;
 
     t->is_found = true;
+    t->other_tag = 0;
     t->problem[0] = '\0';
     if (scan != 0 && request->key.data != NULL) {
         is_resolved = resolve_identity(t, request, &key);

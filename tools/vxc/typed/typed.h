@@ -22,6 +22,9 @@ struct vxc_sample {
     char value_tag;
 };
 
+/* The type that the keys, or the values, of a tagged collection share; 0 if there is none. */
+char vxc_sample_tag(const struct vxc_sample *sample, bool of_keys);
+
 struct vxc_typed {
     struct vxc_cli *cli;
     bool encodes;          /* --type is given */
@@ -33,6 +36,7 @@ struct vxc_typed {
     bool has_failed;   /* a lookup has failed */
     int status;        /* of that failure, if it was reported */
     bool is_found;     /* the last resolved request matches an existing entry */
+    char other_tag;    /* of a second key with the same text; 0 = none */
     char problem[256]; /* why the last request could not be resolved */
     struct vxc_sample sample;
 
@@ -59,8 +63,8 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
 
 /* Replaces the key, value and expected value of a request with their stored forms, which live until
  * deinit. Each has the type of --type, else that of the existing entry, else the type that the
- * sample shares, else JsonObject, JsonArray or String. False, with `problem`, if one cannot have
- * its type. */
+ * sample shares, else JsonObject, JsonArray or String by its first character. False, with
+ * `problem`, if one cannot have its type. */
 bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
 /* The same if --type is given. Returns 0, or an exit status after a message. */
 int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request);
