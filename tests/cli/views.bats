@@ -159,6 +159,16 @@ teardown() {
     hides .
 }
 
+@test "a write that creates a collection names the namespaces that already have one" {
+    vxc -n created map put prices s:tea l:3
+    typed 0 vxc map put prices tea 4 --type auto
+    shows 'created this map in the default namespace; to find another one of that name, use -n created$'
+    typed 0 vxc map put prices coffee 5 --type auto
+    hides .
+    typed 0 vxc map put unique a b
+    hides .
+}
+
 @test "a tenant sees only its namespaces, and causes no denial" {
     application shop web-a
     application bank teller

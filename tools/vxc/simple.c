@@ -9,6 +9,7 @@
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/typed/guard.h"
 #include "tools/vxc/typed/show.h"
+#include "tools/vxc/view/view.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -454,7 +455,10 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
     struct vxc_reply reply;
     uint64_t lost_ttl_ms;
     int rv = vxc_guard_command(typed, request, &lost_ttl_ms);
+    const bool creates = vxc_typed_stores(request->operation) && vxc_guard_is_interactive(cli) &&
+                         vxc_typed_sample(typed, request, NULL, 0)->rows == 0 && !typed->has_failed;
 
+    rv = rv != 0 ? rv : typed->status;
     if (vxc_cli_has(cli, VXC_OPTION_OLD) || cli->command->show == VXC_SHOW_REMOVED ||
         cli->command->show == VXC_SHOW_ABSENT) {
         request->flags |= VXC_REQUEST_WANT_OLD; /* its presence is the answer */
@@ -470,6 +474,9 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
         vxc_guard_written(typed, request, 1,
                           request->expected.data != NULL ? request->expected : reply.value);
         vxc_guard_report_ttl(typed, request, lost_ttl_ms, "--keep-ttl");
+        if (creates) {
+            vxc_view_explain_new(cli);
+        }
     }
     return rv;
 }

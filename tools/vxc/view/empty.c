@@ -1,4 +1,4 @@
-/* Explains an empty answer: the usual cause is that the application uses another namespace. */
+/* Explains an empty answer or a new object. Often the application uses another namespace. */
 #include "tools/vxc/view/view.h"
 
 #include "base/clock.h"
@@ -32,6 +32,7 @@ struct search {
     struct vxc_bytes name; /* of the object; data NULL for a list, which any object matches */
     struct vxc_slice own;  /* the namespace of the command */
     bool is_in_own;
+    bool is_new;   /* the command has created the object */
     bool is_found; /* in the visited namespace */
     uint64_t deadline_ms;
     unsigned count;
@@ -92,7 +93,12 @@ static void report(const struct vxc_cli *cli, const struct search *s, bool is_co
     const bool is_list = s->name.data == NULL;
     char what[96], where[128], advice[96] = "";
 
-    if (is_list) {
+    if (s->is_new && s->count == 0) {
+        return;
+    }
+    if (s->is_new) {
+        (void)snprintf(what, sizeof what, "created this %s", s->subject->noun);
+    } else if (is_list) {
         (void)snprintf(what, sizeof what, "no %s%s", s->is_in_own ? "matching " : "",
                        s->subject->plural);
     } else {
@@ -129,9 +135,9 @@ static bool has_found_nothing(const struct vxc_cli *cli, int status)
            !cli->kept.found && cli->kept.number == 0;
 }
 
-void vxc_view_explain_empty(struct vxc_cli *cli, int status)
+static void explain(struct vxc_cli *cli, bool is_new)
 {
-    struct search s = {.deadline_ms = vxc_clock_now_ms() + SEARCH_MS};
+    struct search s = {.is_new = is_new, .deadline_ms = vxc_clock_now_ms() + SEARCH_MS};
     const bool is_encoded = vxc_cli_has(cli, VXC_OPTION_NAME64);
     struct vxc_view view;
     bool is_available;
@@ -140,7 +146,7 @@ void vxc_view_explain_empty(struct vxc_cli *cli, int status)
         s.subject = strcmp(subjects[i].family, cli->family->name) == 0 ? &subjects[i] : s.subject;
     }
     if (s.subject == NULL || cli->quiet || !vxc_out_is_interactive(&cli->out) ||
-        cli->client == NULL || !vxc_namespace_only_reads(cli) || !has_found_nothing(cli, status)) {
+        cli->client == NULL) {
         return;
     }
     if (cli->spans_namespaces) {
@@ -159,4 +165,16 @@ void vxc_view_explain_empty(struct vxc_cli *cli, int status)
     }
     vxc_view_deinit(&view);
     vxc_buffer_free(&s.options);
+}
+
+void vxc_view_explain_empty(struct vxc_cli *cli, int status)
+{
+    if (vxc_namespace_only_reads(cli) && has_found_nothing(cli, status)) {
+        explain(cli, false);
+    }
+}
+
+void vxc_view_explain_new(struct vxc_cli *cli)
+{
+    explain(cli, true);
 }

@@ -96,5 +96,7 @@ int vxc_view_namespaces(struct vxc_view *view);
 /* If the command has found nothing, names the namespace that it searched and the others that have
  * such objects. `status` is its exit status, which this never changes. */
 void vxc_view_explain_empty(struct vxc_cli *cli, int status);
+/* After a write has created an object, names the other namespaces that have one of that name. */
+void vxc_view_explain_new(struct vxc_cli *cli);
 
 #endif
