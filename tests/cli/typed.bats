@@ -289,6 +289,14 @@ requests() {
     says 'only Java can write'
 }
 
+@test "one very long key does not widen the other rows" {
+    vxc map put wide a 1
+    vxc map put wide "$(printf 'k%.0s' {1..500})" 2
+    typed 0 vxc map entries wide
+    shows $'KEY VALUE\na   1\nkkk'
+    shows 'kkk 2'
+}
+
 @test "a UUID key is shown, found and corrected by its text" {
     id=01234567-89ab-cdef-fedc-ba9876543210
     vxc map put orders "$(vector uuid | base64 -w0)" 'j:{"n":1}' --key64 --ttl 100h

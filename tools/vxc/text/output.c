@@ -109,9 +109,11 @@ static bool is_hidden(const struct vxc_out *out, size_t column)
     return (out->hidden_columns >> column & 1) != 0;
 }
 
-/* Returns the number of columns. A heading counts even when it was printed with earlier rows. */
+/* Returns the number of columns. A heading counts even when it was printed with earlier rows. A
+ * cell that is wider than the terminal does not, or it would make every row wrap. */
 static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUMNS_MAX])
 {
+    const size_t width_max = out->terminal ? (size_t)vxc_terminal_columns(out->file) : SIZE_MAX;
     unsigned count = 0;
 
     while (out->columns[count] != NULL) {
@@ -121,7 +123,9 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
     for (size_t at = 0, i = 0; at < out->cells.size; i++) {
         const size_t width = show_cell(&out->line, next_cell(out, &at));
 
-        widths[i % count] = width > widths[i % count] ? width : widths[i % count];
+        if (width > widths[i % count] && width <= width_max) {
+            widths[i % count] = width;
+        }
         vxc_buffer_clear(&out->line);
         if (i >= count && width > 0 && is_hidden(out, i % count)) {
             out->hidden_columns &= ~(1u << i % count);
@@ -162,7 +166,7 @@ static void format_row(struct vxc_out *out, size_t *at, const size_t *widths, un
         const size_t width = show_cell(&out->line, cell);
 
         end = out->line.size;
-        for (size_t n = width; n <= widths[c]; n++) {
+        for (size_t n = width < widths[c] ? width : widths[c]; n <= widths[c]; n++) {
             keep(vxc_buffer_put_u8(&out->line, ' '));
         }
     }
