@@ -52,6 +52,11 @@ load helper
         says "did you mean $meant?"
     done <<'END'
 map set:"vxc map put"
+map ttl:"vxc map get"
+lock show:"vxc lock info"
+health:"vxc status"
+singletons:"vxc lock list"
+clients:"vxc top"
 multimap add:"vxc multimap put"
 set put:"vxc set add"
 map delete:"vxc map remove"

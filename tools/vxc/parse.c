@@ -141,6 +141,19 @@ static const struct {
     {" delete del rm remove ", " remove "},
     {" delete del rm remove drop ", " destroy expire "},
     {" ls ", " list keys "},
+    {" show ttl ", " get info "},
+};
+
+/* What a user may ask about, and the command that answers. */
+static const struct {
+    const char *words, *command;
+} topics[] = {
+    {" health ", "status"},
+    {" app apps application applications ", "node list"},
+    {" singleton singletons ", "lock list"},
+    {" address addresses consumer consumers eventbus ", "registration list"},
+    {" client clients connections ", "top"},
+    {" du usage ", "namespace list"},
 };
 
 static bool lists_name(const char *names, const char *name)
@@ -171,6 +184,17 @@ static bool suggest_synonyms(const struct vxc_family *family, const char *word)
     return count > 0;
 }
 
+static bool suggest_topic(const char *word)
+{
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
+        if (lists_name(topics[i].words, word)) {
+            (void)fprintf(stderr, "  did you mean \"vxc %s\"?\n", topics[i].command);
+            return true;
+        }
+    }
+    return false;
+}
+
 static int unknown_family(const char *word)
 {
     const char *words[WORDS_MAX];
@@ -182,7 +206,7 @@ static int unknown_family(const char *word)
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
     if (vxc_command_find(vxc_family_find("map"), word) != NULL) { /* as in etcdctl get */
         (void)fprintf(stderr, "  did you mean \"vxc map %s\"?\n", word);
-    } else if (!suggest_synonyms(vxc_family_find("map"), word)) {
+    } else if (!suggest_topic(word) && !suggest_synonyms(vxc_family_find("map"), word)) {
         say_suggestion(word, words, count, "vxc ");
     }
     (void)fprintf(stderr, "  to list the commands, run: vxc help\n");
