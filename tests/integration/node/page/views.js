@@ -6,6 +6,7 @@ const http = require("node:http");
 const { accessibility, address, check, complaints, equal, open, until, visit } = require("./browser.js");
 
 const MARKUP = "<img src=x onerror=document.title='taken'>&#=?/%zz+";
+const HOST = "checkout-7d9f8b6c5d-x2x7q.prod";
 const LONG = "W".repeat(300);
 
 /* Waits until a row of the table matches; its cells are separated by "|". */
@@ -162,6 +163,51 @@ async function data(page, member, primary) {
     });
 }
 
+/* The widths at which the page, or the contents of a section, are too wide. */
+async function overflowingWidths(page) {
+    const widths = [];
+    for (let width = 1400; width >= 320; width -= 20) {
+        await page.setViewportSize({ width, height: 900 });
+        const overflows = await page.evaluate(async () => {
+            await new Promise(requestAnimationFrame);
+            return [...document.querySelectorAll("html, section")].some((e) => e.scrollWidth > e.clientWidth);
+        });
+        if (overflows) widths.push(width);
+    }
+    return widths;
+}
+
+async function widths(browser, member, clients) {
+    const program = "com.example.shop.CheckoutMain";
+    const page = await open(browser, member);
+    await page.route("**/v1/**", async (route) => {
+        const response = await route.fetch();
+        await route.fulfill({ response, body: (await response.text()).replaceAll('"web-1"', `"${HOST}"`) });
+    });
+    await clients.tell("application", program, "checkout-production-europe", 4104, "checkout.payments.authorized");
+    await clients.tell("lock", program, "com.example.shop.InvoiceScheduler");
+    for (const [fragment, table, pattern] of [
+        ["#/", "members", /^Node/],
+        ["#/applications", "addresses", /CheckoutMain checkout-/],
+        ["#/locks", "locks", /CheckoutMain checkout-/],
+        ["#/clients", "sessions", /CheckoutMain.* checkout-/],
+        ["#/data", "namespaces", /^shop/],
+        ["#/data?namespace=shop", "objects", /^visits/],
+        ["#/data?namespace=shop&type=map&name=config", "map-keys", /^cart/],
+    ]) {
+        await check(`${fragment} fits every width from 320 to 1400 px`, async () => {
+            await visit(page, fragment);
+            await hasRow(page, table, pattern);
+            equal(await overflowingWidths(page), []);
+            await page.setViewportSize({ width: 1280, height: 900 });
+            await until(page, (id) => getComputedStyle(document.getElementById(id)).display === "table", table);
+        });
+    }
+    await page.unrouteAll({ behavior: "wait" });
+    await page.close();
+    await clients.tell("close", program);
+}
+
 /* Another port of the same host is another origin. */
 async function otherOrigin(browser, member) {
     const server = http.createServer((request, response) => response.end("<!doctype html><title>other</title>"));
@@ -190,6 +236,7 @@ module.exports = async (browser, member, primary, clients) => {
     await load(page, primary);
     await data(page, member, primary);
     await page.close();
+    await widths(browser, member, clients);
     await otherOrigin(browser, member);
     for (const name of ["shop.jar", "com.example.Worker", MARKUP]) await clients.tell("close", name);
 };

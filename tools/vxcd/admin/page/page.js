@@ -44,7 +44,6 @@ function show(data) {
     showSites(data, sites);
     showMembers(data, members, sites.length > 0);
     showEvents(data);
-    reach();
     updateView(data);
 }
 
@@ -103,7 +102,7 @@ document.addEventListener("visibilitychange", () => {
     if (!document.hidden) ask();
 });
 
-addEventListener("resize", reach);
+addEventListener("resize", arrange);
 remember();
 openView();
 ask();

@@ -144,9 +144,28 @@ function fill(id, rows) {
     table.hidden = rows.length === 0;
 }
 
+const PHONE = matchMedia("(max-width: 680px)");
+
+/* Rows become cards on a phone, and wherever the table is too wide for its section. The width that did not fit is
+ * remembered, because trying the table layout again would move the scroll position. */
+function fit(table) {
+    const spacePx = table.parentNode.firstElementChild.offsetWidth;
+    if (table.hidden) table.neededPx = 0;
+    table.classList.toggle("cards", PHONE.matches || spacePx < table.neededPx);
+    if (table.offsetWidth <= spacePx) return;
+    table.neededPx = table.offsetWidth;
+    table.classList.add("cards");
+}
+
 /* What scrolls in itself has a place in the order of the keyboard, and nothing else has. */
 function reach() {
     const box = at("events");
     if (box.scrollHeight > box.clientHeight + 1) box.tabIndex = 0;
     else box.removeAttribute("tabindex");
+}
+
+/* Runs after the contents or the window have changed. */
+function arrange() {
+    document.querySelectorAll("table").forEach(fit);
+    reach();
 }

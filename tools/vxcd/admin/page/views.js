@@ -94,6 +94,7 @@ function showProblem(error) {
 function showView() {
     const { view, route, state } = current;
     if (state || views[view].showsWithoutState) views[view].show?.(state, lastData, route);
+    arrange();
 }
 
 async function loadView() {
@@ -144,6 +145,7 @@ function openView() {
     setNotes("Loading …");
     views[view].open?.(current.route);
     showProblem();
+    arrange();
     if (lastData) updateView(lastData);
 }
 
