@@ -76,9 +76,12 @@ async function load(page, primary) {
     await accessibility(page, "clients");
 }
 
+/* A function that runs vxc; its first word is the namespace. */
+const vxcAt = (member) => (words, input) =>
+    execFileSync("vxc", ["-q", "-e", `127.0.0.1:${member.port}`, "-n", ...words], { stdio: "pipe", input });
+
 async function data(page, member, primary) {
-    const vxc = (words, input) =>
-        execFileSync("vxc", ["-q", "-e", `127.0.0.1:${primary.port}`, "-n", ...words], { stdio: "pipe", input });
+    const vxc = vxcAt(primary);
     const requests = [];
     page.on("request", (request) => requests.push(request.url()));
     vxc(["shop", "map", "put", "config", "s:color", "s:blue"]);
@@ -163,6 +166,30 @@ async function data(page, member, primary) {
     });
 }
 
+async function largeValues(page, member, primary) {
+    const vxc = vxcAt(primary);
+    const puts = Array.from({ length: 100 }, (_, i) => `multimap put many s:k l:${i}\n`);
+    vxc(["large", "shell"], puts.join(""));
+    vxc(["large", "map", "put", "blank", "s:k", "-"], "s:" + "\n".repeat(100000));
+    vxc(["large", "map", "put", "text", "s:k", "-"], "s:" + "twelve bytes".repeat(1e6));
+    const last = address(member) + "v1/view?what=value&namespace=large&type=map&name=text&key=s:k";
+    while (!(await page.request.get(last)).ok()); // until the follower has applied it
+    for (const object of ["multimap&name=many", "map&name=blank", "map&name=text"]) {
+        await check(`a large value scrolls in a box that the keyboard reaches: ${object}`, async () => {
+            await page.setViewportSize({ width: 390, height: 700 });
+            await visit(page, "#/data?namespace=large&type=" + object);
+            await page.getByRole("button", { name: "Show value" }).click();
+            await page.getByRole("button", { name: "Hide" }).waitFor();
+            const { height } = await page.locator("tbody tr:visible").boundingBox();
+            if (height > 700) throw new Error(`the row is ${height} px high`);
+            await page.keyboard.press("Shift+Tab");
+            await page.keyboard.press("End");
+            await until(page, () => document.activeElement.scrollTop > 0);
+        });
+    }
+    await accessibility(page, "large-value");
+}
+
 /* The widths at which the page, or the contents of a section, are too wide. */
 async function overflowingWidths(page) {
     const widths = [];
@@ -235,6 +262,7 @@ module.exports = async (browser, member, primary, clients) => {
     await applications(page, clients);
     await load(page, primary);
     await data(page, member, primary);
+    await largeValues(page, member, primary);
     await page.close();
     await widths(browser, member, clients);
     await otherOrigin(browser, member);

@@ -19,8 +19,7 @@ function sizeCell(size = 0, largest) {
 // ---- values ----
 
 function valueNodes({ rows, more }) {
-    const lines = (text) => text.split(/(\n)/).map((line) => (line === "\n" ? line : name(line)));
-    const nodes = rows.flatMap((value) => [sub(value.type), make("pre", "", ...lines(value.text))]);
+    const nodes = rows.flatMap(({ type, text }) => [sub(type), make("pre", "", name(text, INVISIBLE_EXCEPT_NEWLINE))]);
     return more ? [...nodes, sub("Only the first values are shown.")] : nodes;
 }
 
@@ -28,13 +27,14 @@ function valueNodes({ rows, more }) {
 function valueCell(parameters) {
     return cell(0, () => {
         const button = make("button", "", "Show value");
-        const value = make("div");
+        const value = make("div", "value");
         button.addEventListener("click", async () => {
             const isShown = value.hasChildNodes();
             const failure = (error) => [sub(capitalized(error.message) + ".")];
             const nodes = isShown ? [] : await fetchView({ what: "value", ...parameters }).then(valueNodes, failure);
             value.replaceChildren(...nodes);
             button.textContent = isShown ? "Show value" : "Hide";
+            arrange();
         });
         return [value, button];
     });

@@ -45,13 +45,17 @@ function make(tag, className, ...children) {
     return element;
 }
 
+/* They match whole runs, because the layout of an element per character takes seconds for a large value. */
+const INVISIBLE = /([\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Zl}\p{Zp}]+)/u;
+const INVISIBLE_EXCEPT_NEWLINE = /((?:(?!\n)[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Zl}\p{Zp}])+)/u;
+
 /* A name as its client wrote it, on its own: its direction does not reach what is beside it, and
  * characters that nobody sees are shown by their number. */
-function name(text) {
+function name(text, invisible = INVISIBLE) {
+    const escaped = (character) => "\\u" + character.codePointAt(0).toString(16).padStart(4, "0");
     const shown = make("bdi", "name");
-    for (const part of text.split(/([\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Zl}\p{Zp}])/u)) {
-        const hidden = /^[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Zl}\p{Zp}]$/u.test(part);
-        shown.append(hidden ? make("i", "", "\\u" + part.codePointAt(0).toString(16).padStart(4, "0")) : part);
+    for (const part of text.split(invisible)) {
+        shown.append(invisible.test(part) ? make("i", "", [...part].map(escaped).join("")) : part);
     }
     return shown;
 }
@@ -159,9 +163,10 @@ function fit(table) {
 
 /* What scrolls in itself has a place in the order of the keyboard, and nothing else has. */
 function reach() {
-    const box = at("events");
-    if (box.scrollHeight > box.clientHeight + 1) box.tabIndex = 0;
-    else box.removeAttribute("tabindex");
+    for (const box of document.querySelectorAll("#events, .value")) {
+        if (box.scrollHeight > box.clientHeight + 1) box.tabIndex = 0;
+        else box.removeAttribute("tabindex");
+    }
 }
 
 /* Runs after the contents or the window have changed. */
