@@ -125,11 +125,11 @@ async function data(page, member, primary) {
     await check("a search without the type tag finds a key, its expiry time and its value", async () => {
         await visit(page, "#/data?namespace=shop&type=map&name=config");
         await search(page, "ca");
-        await hasRow(page, "map-keys", /^cartString\|in 1 h \d+ min2.* UTC\|\d+ B\|Show value$/);
+        await hasRow(page, "map-keys", /^cartString\|in 1 h \d+ min2.* UTC\|\d+ B\|Show value/);
         equal(await rowCount(page, "map-keys"), 1);
         await page.reload();
         await page.getByRole("button", { name: "Show value" }).click();
-        await hasRow(page, "map-keys", /\|JsonObject{"id":9007199254740993,"items":\["tea"\]}Hide$/);
+        await hasRow(page, "map-keys", /\|JsonObject{"id":9007199254740993,"items":\["tea"\]}Read at/);
         await search(page, "nothing");
         await page.getByText("No keys start with “nothing”.").waitFor();
     });
@@ -137,7 +137,7 @@ async function data(page, member, primary) {
         await search(page, "");
         await hasRow(page, "map-keys", /^color/);
         for (const row of await page.locator("#map-keys tbody tr").all()) await row.getByRole("button").click();
-        await hasRow(page, "map-keys", /^<img.*\|String<script>alert\(1\)<\/script> \\u001b\[31mW+Hide$/);
+        await hasRow(page, "map-keys", /^<img.*\|String<script>alert\(1\)<\/script> \\u001b\[31mW+Read at/);
         equal(await page.locator("main img, main script").count(), 0);
     });
     await accessibility(page, "keys");
@@ -159,10 +159,8 @@ async function data(page, member, primary) {
     await check("a mistyped namespace is reported", async () => {
         await visit(page, "#/data?namespace=shpo");
         await page.getByText("Cannot load this view: this namespace does not exist.").waitFor();
-        equal(
-            complaints.splice(0).map((text) => /404/.test(text)),
-            [true],
-        );
+        await visit(page, "#/");
+        equal([...new Set(complaints.splice(0).map((text) => /404/.test(text)))], [true]);
     });
 }
 
@@ -188,6 +186,65 @@ async function largeValues(page, member, primary) {
         });
     }
     await accessibility(page, "large-value");
+}
+
+async function refresh(page, primary) {
+    const vxc = (...words) => vxcAt(primary)(["fresh", ...words]);
+    const focused = () => page.evaluate(() => document.activeElement.textContent);
+    let valueRequests = 0;
+    page.on("request", (request) => (valueRequests += request.url().includes("what=value")));
+    vxcAt(primary)(["fresh", "shell"], Array.from({ length: 150 }, (_, i) => `map put m s:k${100 + i} s:v\n`).join(""));
+    vxc("map", "put", "m", "s:k150", "s:" + "old\n".repeat(100));
+    vxc("map", "put", "small", "s:k", "s:v");
+    const last = page.url().replace(/#.*/, "v1/view?what=value&namespace=fresh&type=map&name=small&key=s:k");
+    while (!(await page.request.get(last)).ok()); // until the follower has applied it
+
+    await check("objects follow their sizes, and a row that moves keeps the focus", async () => {
+        await visit(page, "#/data?namespace=fresh");
+        await page.getByRole("link", { name: "small" }).focus();
+        vxc("map", "put", "small", "s:more", "s:" + "v".repeat(50000));
+        await hasRow(page, "objects", /^small\|map\|2\|/);
+        equal(await page.locator("#objects a").allTextContents(), ["small", "m"]);
+        equal(await focused(), "small");
+    });
+    await visit(page, "#/data?namespace=fresh&type=map&name=m");
+    const row = page.locator("#map-keys tr", { hasText: "k150" });
+    await check("keys are refreshed without disturbing the search text, focus, scrolling or a value", async () => {
+        const position = () => row.evaluate((e) => [e.getBoundingClientRect().top, e.querySelector("div").scrollTop]);
+        await page.getByRole("searchbox").fill("unsent");
+        await page.getByRole("link", { name: "Next page" }).focus();
+        await row.getByRole("button").evaluate((button) => button.click());
+        await row.getByText("old").first().waitFor();
+        await row.evaluate((e) => (e.scrollIntoView(), (e.querySelector("div").scrollTop = 40)));
+        const before = (await position()).map(Math.round);
+        vxc("map", "put", "m", "s:k150", "s:new");
+        vxc("map", "remove", "m", "s:k101");
+        await hasRow(page, "map-keys", /^k200/);
+        await hasRow(page, "map-keys", /^k150String\|never\|5 B\|Stringold/);
+        (await position()).forEach((px, i) => equal(Math.abs(px - before[i]) < 2, true));
+        equal([await page.getByRole("searchbox").inputValue(), await focused()], ["unsent", "Next page"]);
+        equal(valueRequests, 1);
+    });
+    await check("a value says when it was read, and is read again on request", async () => {
+        await row.getByText(/^Read at \d\d:\d\d:\d\d UTC$/).waitFor();
+        await row.getByRole("button", { name: "Refresh" }).click();
+        await hasRow(page, "map-keys", /^k150.*\|StringnewRead at/);
+        equal([valueRequests, await focused()], [2, "Refresh"]);
+    });
+    await check("a later page is refreshed in place, with its TTLs", async () => {
+        await follow(page, "Next page");
+        await hasRow(page, "map-keys", /^k249String\|never/);
+        vxc("map", "put", "m", "s:k249", "s:v", "--ttl", "90m");
+        await hasRow(page, "map-keys", /^k249String\|in 1 h/);
+        equal(await rowCount(page, "map-keys"), 49);
+    });
+    await check("the keys of a namespace that was removed disappear", async () => {
+        vxcAt(primary)(["", "namespace", "remove", "fresh", "--yes"]);
+        await page.getByText("this namespace does not exist").waitFor();
+        equal(await rowCount(page, "map-keys"), 0);
+        await visit(page, "#/");
+        equal([...new Set(complaints.splice(0).map((text) => /404/.test(text)))], [true]);
+    });
 }
 
 /* The widths at which the page, or the contents of a section, are too wide. */
@@ -263,6 +320,7 @@ module.exports = async (browser, member, primary, clients) => {
     await load(page, primary);
     await data(page, member, primary);
     await largeValues(page, member, primary);
+    await refresh(page, primary);
     await page.close();
     await widths(browser, member, clients);
     await otherOrigin(browser, member);

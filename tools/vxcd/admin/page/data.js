@@ -2,14 +2,18 @@
 
 const SORTED_MAX = 10000; // rows that are fetched to find the largest ones
 const SORTED_REQUESTS_MAX = 20;
+const REFRESH_MS = 5000; // per request of the last load, so a long list adds no more load than a short one
 
 const levelOf = (route) => (route.namespace === undefined ? "namespaces" : route.name ? "keys" : "objects");
 
 /* A name that is too long for a URL has no ref. */
 const refLink = (row, route, text) => (row.ref === undefined ? text : link(route, text));
 
+/* An open value and the focus stay with their row when others are added or removed. */
+const rowKey = (row, i) => (row.ref === undefined ? i : row.type + " " + row.ref);
+
 function sizeCell(size = 0, largest) {
-    return cell(size, () => {
+    return cell([size, largest], () => {
         const bar = make("span", "bar");
         bar.style.width = (140 * size) / (largest || 1) + "px";
         return [bar, make("span", "size", bytes(size))];
@@ -23,20 +27,28 @@ function valueNodes({ rows, more }) {
     return more ? [...nodes, sub("Only the first values are shown.")] : nodes;
 }
 
-/* Nothing else requests a value. */
+/* Only these buttons request a value, so it is shown with the time of the request. */
 function valueCell(parameters) {
     return cell(0, () => {
-        const button = make("button", "", "Show value");
-        const value = make("div", "value");
-        button.addEventListener("click", async () => {
-            const isShown = value.hasChildNodes();
-            const failure = (error) => [sub(capitalized(error.message) + ".")];
-            const nodes = isShown ? [] : await fetchView({ what: "value", ...parameters }).then(valueNodes, failure);
+        const [value, time] = [make("div", "value"), sub()];
+        const [read, hide] = [make("button"), make("button", "", "Hide")];
+        const failure = (error) => [sub(capitalized(error.message) + ".")];
+        const show = (nodes) => {
             value.replaceChildren(...nodes);
-            button.textContent = isShown ? "Show value" : "Hide";
+            hide.hidden = nodes.length === 0;
+            say(time, hide.hidden ? "" : `Read at ${new Date().toISOString().slice(11, 19)} UTC`);
+            say(read, hide.hidden ? "Show value" : "Refresh");
+        };
+        read.addEventListener("click", async () => {
+            show(await fetchView({ what: "value", ...parameters }).then(valueNodes, failure));
             arrange();
         });
-        return [value, button];
+        hide.addEventListener("click", () => {
+            show([]);
+            read.focus();
+        });
+        show([]);
+        return [value, time, read, hide];
     });
 }
 
@@ -53,7 +65,7 @@ function sumByName(rows) {
 }
 
 const namespaceCells = (n, largest) => [
-    cell(0, () => [refLink(n, { namespace: n.ref }, namespaceName(n.name))]),
+    cell(n.name, () => [refLink(n, { namespace: n.ref }, namespaceName(n.name))]),
     number(n.objects),
     number(n.entries),
     sizeCell(n.bytes, largest),
@@ -62,24 +74,24 @@ const namespaceCells = (n, largest) => [
 function objectCells(o, largest, { namespace }) {
     const target = { namespace, type: o.type, name: o.ref };
     const label = name(o.name ?? "");
-    if (o.type === "counter") return [cell(0, () => [label]), o.type, "", "", o.ref ? valueCell(target) : ""];
+    if (o.type === "counter") return [cell(o.name, () => [label]), o.type, "", "", o.ref ? valueCell(target) : ""];
     const sizes = [number(o.entries ?? 0), sizeCell(o.bytes, largest)];
-    return [cell(0, () => [refLink(o, target, label)]), o.type, ...sizes, ""];
+    return [cell(o.name, () => [refLink(o, target, label)]), o.type, ...sizes, ""];
 }
 
 function keyCells(k, now, { namespace, type, name: object }) {
-    const key = cell(0, () => [name(k.text), sub(k.type)]);
+    const key = cell([k.text, k.type], () => [name(k.text), sub(k.type)]);
     const value =
         k.ref === undefined ? "The key is too long." : valueCell({ namespace, type, name: object, key: k.ref });
     const left = k.expires_ms > now ? "in " + longDuration(k.expires_ms - now) : "expired";
-    const expiry = k.expires_ms ? cell(left, () => [left, sub(dateOf(k.expires_ms))]) : "never";
+    const expiry = k.expires_ms ? cell([left, k.expires_ms], () => [left, sub(dateOf(k.expires_ms))]) : "never";
     return { map: [key, expiry, bytes(k.bytes ?? 0), value], multimap: [key, value], set: [key] }[type];
 }
 
 function showKeys({ rows, next }, data, route) {
     fill(
         route.type + "-keys",
-        rows.map((k, i) => ({ key: i, cells: keyCells(k, data.cluster_ms, route) })),
+        rows.map((k, i) => ({ key: rowKey(k, i), cells: keyCells(k, data.cluster_ms, route) })),
     );
     setNote("data-note", rows.length === 0 && emptyNote("keys", route, next), ...pageLinks(route, next));
 }
@@ -88,7 +100,7 @@ function showLargest({ rows, next }, level, route) {
     const cellsOf = level === "namespaces" ? namespaceCells : objectCells;
     fill(
         level,
-        rows.slice(0, ROWS_MAX).map((row, i) => ({ key: i, cells: cellsOf(row, rows[0].bytes, route) })),
+        rows.slice(0, ROWS_MAX).map((row, i) => ({ key: rowKey(row, i), cells: cellsOf(row, rows[0].bytes, route) })),
     );
     setNote(
         "data-note",
@@ -100,6 +112,7 @@ function showLargest({ rows, next }, level, route) {
 }
 
 views.data = {
+    everyMs: (route, state) => REFRESH_MS * (state?.requests ?? 1),
     open(route) {
         const level = levelOf(route);
         const parts = [
@@ -111,17 +124,19 @@ views.data = {
         const type = level === "keys" && make("small", "", " " + plain(route.type));
         setNote("path", ...parts.flatMap((part) => [link(...part), " / "]), last, type);
         labelSearch(at("path").nextElementSibling, level === "keys" ? "Key" : "Name");
+        say("data-refresh", "");
     },
     async load(route) {
         const what = levelOf(route);
         if (what === "keys") return collect({ what, ...route });
-        const { rows, next } = await collect({ what, ...route }, SORTED_MAX, SORTED_REQUESTS_MAX);
+        const { rows, ...rest } = await collect({ what, ...route }, SORTED_MAX, SORTED_REQUESTS_MAX);
         const all = what === "namespaces" ? sumByName(rows) : rows;
-        return { rows: all.sort((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0)), next };
+        return { rows: all.sort((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0)), ...rest };
     },
     show(state, data, route) {
         const level = levelOf(route);
         if (level === "keys") showKeys(state, data, route);
         else showLargest(state, level, route);
+        say("data-refresh", `This list is refreshed every ${longDuration(this.everyMs(route, state))}.`);
     },
 };

@@ -90,7 +90,10 @@ function who({ process: p, owner, name: clientName, node, session }, withName) {
 /* Replaces the contents of an element with text and nodes; empty parts are skipped. */
 function setNote(id, ...parts) {
     const next = make("p", "", ...parts.filter(Boolean));
-    if (at(id).innerHTML !== next.innerHTML) at(id).replaceChildren(...next.childNodes);
+    if (at(id).innerHTML === next.innerHTML) return;
+    const focused = at(id).querySelector(":focus")?.text;
+    at(id).replaceChildren(...next.childNodes);
+    [...at(id).querySelectorAll("a")].find((a) => a.text === focused)?.focus({ preventScroll: true });
 }
 
 function say(id, text) {
@@ -138,13 +141,18 @@ function fill(id, rows) {
     const table = at(id);
     const body = table.tBodies[0];
     const old = new Map([...body.rows].map((row) => [row.key, row]));
+    const keys = new Set(rows.map((row) => row.key));
+    const focused = body.querySelector(":focus");
+    /* Removals come first, because a row that is moved loses its focus and scroll position. */
+    for (const row of [...body.rows]) if (!keys.has(row.key)) row.remove();
     rows.forEach(({ key, cells }, i) => {
         const row = old.get(key) ?? newRow(table, key);
         old.delete(key);
         cells.forEach((content, column) => fillCell(row.cells[column], content));
         if (body.rows[i] !== row) body.insertBefore(row, body.rows[i] ?? null);
     });
-    for (const row of old.values()) row.remove();
+    while (body.rows.length > rows.length) body.lastChild.remove(); // of a key that was listed twice
+    focused?.focus({ preventScroll: true });
     table.hidden = rows.length === 0;
 }
 

@@ -4,7 +4,7 @@
  * percent-encoded, like the "ref" and "next" of a response, because a name need not be valid UTF-8.
  *
  * A view has load(route, data), which fetches its state, and show(state, data, route), which runs after each
- * response of v1/page (data). It is loaded again every everyMs(route), or else only when the user navigates. */
+ * response of v1/page (data). It is loaded again every everyMs(route, state), or else only on navigation. */
 
 const ROWS_MAX = 100; // of a table
 const PARAMETERS = /^(namespace|type|name|key|prefix|cursor|from|order)=(.*)$/;
@@ -69,19 +69,25 @@ async function fetchView(parameters, headers = { "X-Requested-With": "fetch" }) 
 /* Follows the pages of a list until it has `rowsMin` rows. A page can be empty and still have a successor. */
 async function collect(parameters, rowsMin = ROWS_MAX, requestsMax = 5) {
     const owner = current;
-    const list = { rows: [], next: parameters.cursor };
+    const list = { rows: [], next: parameters.cursor, requests: 0 };
     do {
         const page = await fetchView({ ...parameters, cursor: list.next });
         list.rows.push(...page.rows);
         list.next = page.next;
-    } while (list.next && list.rows.length < rowsMin && --requestsMax > 0 && owner === current);
+        list.requests++;
+    } while (list.next && list.rows.length < rowsMin && list.requests < requestsMax && owner === current);
     return list;
 }
 
 // ---- showing ----
 
-const setNotes = (text) =>
-    document.querySelectorAll("[data-view]:not([data-view=overview]) [id$=-note]").forEach((note) => say(note, text));
+/* Empties all views but the overview. */
+function clearView(note) {
+    for (const part of document.querySelectorAll("[data-view]:not([data-view=overview])")) {
+        part.querySelectorAll("table").forEach((table) => fill(table.id, []));
+        part.querySelectorAll("[id$=-note]").forEach((element) => say(element, note));
+    }
+}
 
 function showProblem(error) {
     const needsLogin = error?.status === 401;
@@ -110,13 +116,14 @@ async function loadView() {
     owner.isRefused = error?.status < 404; // a retry would fail too, and a denial is audited
     owner.hasFailed = error !== undefined && error.status !== 404;
     if (owner !== current) return;
-    if (error && !owner.state) setNotes("");
+    if (error?.status === 404) owner.state = undefined; // the rows were removed
+    if (error && !owner.state) clearView("");
     showProblem(error);
     showView();
 }
 
 function updateView(data) {
-    const everyMs = views[current.view].everyMs?.(current.route);
+    const everyMs = views[current.view].everyMs?.(current.route, current.state);
     const isDue = performance.now() - current.loadedAt > everyMs - EVERY_MS / 2;
     lastData = data;
     showView();
@@ -138,11 +145,9 @@ function openView() {
     }
     for (const part of document.querySelectorAll("[data-view]")) {
         part.hidden = part.dataset.view !== view;
-        if (part.dataset.view === "overview") continue;
-        part.querySelectorAll("table").forEach((table) => fill(table.id, []));
         part.querySelectorAll("input").forEach((input) => (input.value = plain(current.route.prefix)));
     }
-    setNotes("Loading …");
+    clearView("Loading …");
     views[view].open?.(current.route);
     showProblem();
     arrange();
