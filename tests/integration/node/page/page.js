@@ -215,6 +215,37 @@ async function denial(page) {
     }
 }
 
+/* The first primary is dead, so the quorum is lost with one more member. */
+async function quorumLoss(page) {
+    const third = members.find((m) => m !== primary && m !== other);
+    const warning = page.getByText(/has no quorum or knows no primary.*may be outdated/);
+    await check("without a quorum, every view says that its data may be outdated", async () => {
+        process.kill(third.pid, "SIGSTOP");
+        await says(page, "No quorum: writes are rejected");
+        equal(await page.locator("#live").textContent(), "no primary");
+        for (const view of ["applications", "data", "locks", "clients"]) {
+            await visit(page, "#/" + view);
+            equal([view, await warning.isVisible()], [view, true]);
+        }
+    });
+    await check("and the sessions do not refer to a primary", async () => {
+        await until(page, () => !lastData.primary_id);
+        const note = await page.evaluate(() => {
+            showSessions({ ...lastData, total_sessions: 1, sessions: [{ id: 1 }] });
+            return document.getElementById("sessions-note").textContent;
+        });
+        equal(note, "Connection states are unknown without a primary.");
+    });
+    await visit(page, "#/locks");
+    await accessibility(page, "no-quorum");
+    await check("with a quorum, the page is live again", async () => {
+        process.kill(third.pid, "SIGCONT");
+        await until(page, () => document.getElementById("live").textContent === "live");
+        await warning.waitFor({ state: "hidden" });
+    });
+    await visit(page, "#/");
+}
+
 async function silence(page) {
     await check("when its node ends, the page says so", async () => {
         process.kill(other.pid, "SIGKILL");
@@ -250,6 +281,7 @@ async function main(browser) {
     );
     await rest(page);
     await denial(page);
+    await quorumLoss(page);
     await silence(page);
 }
 

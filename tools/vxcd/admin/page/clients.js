@@ -92,6 +92,7 @@ function showSessions(data) {
     const isKnown = ofPrimary !== undefined || data.node_id === data.primary_id;
     const total = number(data.total_sessions);
     let note = isKnown ? "" : `For connection states, open the web UI of the primary (node ${data.primary_id}).`;
+    if (!isKnown && !hasPrimary(data)) note = "Connection states are unknown without a primary.";
     if (!ofPrimary && !data.sessions) note = BUSY;
     else if (sessions.length === 0) note = "No open sessions.";
     else if (data.total_sessions > sessions.length) {

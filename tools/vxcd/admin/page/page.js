@@ -89,7 +89,9 @@ async function ask() {
     if (!document.hidden) timer = setTimeout(ask, Math.max(0, EVERY_MS - (performance.now() - began)));
     if (data) {
         heard = Date.now();
-        showLife("", "live");
+        const isCurrent = hasPrimary(data);
+        showLife(isCurrent ? "" : "old", isCurrent ? "live" : "no primary");
+        at("outdated").hidden = isCurrent;
         show(data);
     } else {
         showSilence(why);

@@ -4,6 +4,9 @@
 const nodes = (ids) => (ids.length > 1 ? "Nodes " : "Node ") + ids.join(", ").replace(/, (?=\d+$)/, " and ");
 const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
+/* A member can still name a primary after the quorum is lost. */
+const hasPrimary = (data) => data.primary_id > 0 && !data.findings.some((f) => f.name === "no_primary");
+
 function bannerItem(f) {
     const cause = f.why === f.title ? "" : capitalized(f.why) + ". ";
     return {
