@@ -73,6 +73,14 @@ async function load(page, primary) {
         await until(page, isFirst, bench.pid);
     });
     bench.kill();
+    await check("the connections of the web UI are labeled, and those of vxc status are not", async () => {
+        await hasRow(page, "clients", /^Web UI status poller vxcd /);
+        const label = await page.evaluate(() => {
+            const [[, nodes]] = connectionCells({ name: "vxc status", process: { program: "vxc" } });
+            return make("p", "", ...nodes()).textContent.trim();
+        });
+        equal(label, "vxc vxc status");
+    });
     await accessibility(page, "clients");
 }
 

@@ -7,10 +7,13 @@ const namespaceCell = (text) => cell(text ?? "", () => [namespaceName(text)]);
 
 // ---- connections ----
 
+/* A member that serves the web UI polls the others under the name of that command (page_others.c). */
+const isPoller = (c) => c.name === "vxc status" && c.process?.program === "vxcd";
+
 function connectionCells(c) {
     const user = c.user && !c.user.startsWith("(") ? [", user ", name(c.user)] : [];
     return [
-        cell([c.process, c.name], () => who(c, true)),
+        cell([c.process, c.name], () => (isPoller(c) ? ["Web UI status poller ", ...who(c)] : who(c, true))),
         cell([c.address, c.user], () => [name(c.address ?? ""), sub("to node " + c.member, ...user)]),
         namespaceCell(c.namespace),
         number(c.requests_per_second ?? 0),
