@@ -456,14 +456,20 @@ int world_setup(void **state)
     return 0;
 }
 
+/* Set during the teardown. A failed assertion leaves connections open whose clients were on the
+ * stack of the test, so the callbacks must not write to them. */
+static bool clients_are_gone;
+
 int world_teardown(void **state)
 {
     struct world *w = *state;
 
+    clients_are_gone = true;
     world_follow(w, 0); /* nothing is under way any more */
     vxc_listener_close(w->listener);
     vxc_loop_free(w->loop);
     vxc_gateway_free(w->gateway);
+    clients_are_gone = false;
     fixture_close(&w->state);
     free(w);
     return 0;
@@ -475,7 +481,9 @@ static void on_peer_frame(void *data, struct vxc_slice frame)
 {
     struct client *c = data;
 
-    assert_int_equal(vxc_buffer_append(&c->in, frame.data, frame.size), 0);
+    if (!clients_are_gone) {
+        assert_int_equal(vxc_buffer_append(&c->in, frame.data, frame.size), 0);
+    }
 }
 
 static void on_want(void *data)
@@ -487,6 +495,9 @@ static void on_close(void *data, int code, const char *reason)
 {
     struct client *c = data;
 
+    if (clients_are_gone) {
+        return;
+    }
     c->conn = NULL;
     c->close_code = code;
     (void)snprintf(c->close_reason, sizeof c->close_reason, "%s", reason);
