@@ -5,6 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/limits.h"
+#include "base/order.h"
 #include "vxc/client.h"
 #include "wire/message.h"
 
@@ -58,6 +60,21 @@ static inline struct vxc_slice vxc_slice_of(struct vxc_bytes bytes)
 static inline struct vxc_bytes vxc_bytes_of(struct vxc_slice slice)
 {
     return vxc_bytes(slice.data, slice.size);
+}
+
+static inline bool vxc_bytes_equal(struct vxc_bytes a, struct vxc_bytes b)
+{
+    return vxc_slice_equal(vxc_slice_of(a), vxc_slice_of(b));
+}
+
+/* Limits a scan or list to the keys or names with a prefix. The caller still filters the rows: a
+ * server compares only the start of a long prefix, and one before 0.5.0 ignores it. */
+static inline void vxc_request_set_prefix(struct vxc_request *request, struct vxc_slice prefix)
+{
+    if (prefix.size > 0) {
+        request->flags |= VXC_REQUEST_PREFIX;
+        request->key = vxc_bytes(prefix.data, (size_t)vxc_min_u64(prefix.size, VXC_KEY_SIZE_MAX));
+    }
 }
 
 #endif

@@ -136,7 +136,7 @@ static int list_pages(struct listing *l, const struct vxc_request *request)
         struct vxc_request scan = *request;
 
         scan.what = shapes[l->cli->command->show].what;
-        vxc_source_set_prefix(&scan, vxc_buffer_slice(&l->prefix));
+        vxc_request_set_prefix(&scan, vxc_buffer_slice(&l->prefix));
         if (l->prefix.size > 0 && scan.what == VXC_ROWS_VALUES) {
             scan.what = VXC_ROWS_ENTRIES; /* the filter needs the keys */
         }

@@ -345,7 +345,7 @@ static bool retarget(struct vxc_typed *typed, struct vxc_request *request)
     if (typed->encodes || !vxc_out_is_interactive(&typed->cli->out) ||
         !vxc_guard_is_interactive(typed->cli) || vxc_cli_has(typed->cli, VXC_OPTION_FILE) ||
         !vxc_typed_resolve(typed, &tagged) || !typed->is_found ||
-        vxc_slice_equal(vxc_slice_of(tagged.key), vxc_slice_of(request->key))) {
+        vxc_bytes_equal(tagged.key, request->key)) {
         return false;
     }
     *request = tagged;

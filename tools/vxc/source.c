@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/limits.h"
-#include "base/order.h"
 #include "client/payload.h"
 #include "fsm/fsm.h"
 #include "storage/state/table.h"
@@ -123,14 +122,6 @@ int vxc_source_require(struct vxc_source *s, enum vxc_entry_of of, struct vxc_sl
 }
 
 /* ---- prefixes ---- */
-
-void vxc_source_set_prefix(struct vxc_request *request, struct vxc_slice prefix)
-{
-    if (prefix.size > 0) {
-        request->flags |= VXC_REQUEST_PREFIX;
-        request->key = vxc_bytes(prefix.data, vxc_min_u64(prefix.size, VXC_KEY_SIZE_MAX));
-    }
-}
 
 bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *position,
                             struct vxc_buffer *prefix)
@@ -282,7 +273,7 @@ static int read_cluster_page(struct walk *w)
         request.what =
             w->of == VXC_ENTRY_OF_MAP && s->has_expiry ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_ENTRIES;
     }
-    vxc_source_set_prefix(&request, vxc_buffer_slice(&w->prefix));
+    vxc_request_set_prefix(&request, vxc_buffer_slice(&w->prefix));
     request.cursor = vxc_bytes(w->cursor.data, w->cursor.size);
     rv = ask_page(s, &request, &reply);
     if (rv != 0) {

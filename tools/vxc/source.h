@@ -31,8 +31,6 @@ struct vxc_source_row {
 typedef int (*vxc_source_row_cb)(void *data, const struct vxc_source_row *row);
 enum { VXC_SOURCE_STOP = -1 };
 
-/* Limits a scan or list to the keys or names with a prefix. The caller still filters the rows. */
-void vxc_source_set_prefix(struct vxc_request *request, struct vxc_slice prefix);
 /* Iterates over the stored prefixes that --prefix stands for, which do not overlap; without the
  * option, over one that is empty. With --type or on a terminal, the prefix of keys (`of_keys`) also
  * matches after a type tag. *position is 0 before the first call. False at the end. */

@@ -297,7 +297,7 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
                !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
                !vxc_typed_resolve(typed, &read)) {
         return 0;
-    } else if (!vxc_slice_equal(vxc_slice_of(*key), vxc_slice_of(watch->key))) {
+    } else if (!vxc_bytes_equal(*key, watch->key)) {
         vxc_show_key(&shown, vxc_slice_of(*key), "--key64");
         vxc_cli_say(typed->cli, "using the key %.*s", (int)shown.size, (const char *)shown.data);
         vxc_buffer_free(&shown);

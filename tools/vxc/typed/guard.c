@@ -21,11 +21,6 @@ bool vxc_guard_is_interactive(const struct vxc_cli *cli)
            (cli->keep == NULL || cli->keep->is_typed);
 }
 
-static bool is_same(struct vxc_bytes a, struct vxc_bytes b)
-{
-    return vxc_slice_equal(vxc_slice_of(a), vxc_slice_of(b));
-}
-
 static bool is_invalid(const char *noun, struct vxc_bytes bytes, char reason[VXC_GUARD_REASON_SIZE])
 {
     const struct vxc_value value = vxc_value_parse(vxc_slice_of(bytes));
@@ -105,8 +100,8 @@ static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
     for (int i = 1; fields[i] != '\0'; i++) {
         const struct vxc_bytes bytes = field_of(corrected, fields[i]);
 
-        is_inline =
-            is_inline && (is_same(bytes, field_of(given, fields[i])) || fits_inline(cli, i, bytes));
+        is_inline = is_inline && (vxc_bytes_equal(bytes, field_of(given, fields[i])) ||
+                                  fits_inline(cli, i, bytes));
     }
     for (int i = 1; fields[i] != '\0'; i++) {
         const struct vxc_bytes bytes = field_of(corrected, fields[i]);
@@ -114,7 +109,8 @@ static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
         const struct vxc_value before = vxc_value_parse(vxc_slice_of(field_of(given, fields[i])));
         const struct vxc_slice word = is_inline ? vxc_slice_of(bytes) : before.payload;
 
-        if (is_inline ? !is_same(bytes, field_of(given, fields[i])) : before.problem == NULL) {
+        if (is_inline ? !vxc_bytes_equal(bytes, field_of(given, fields[i]))
+                      : before.problem == NULL) {
             is_possible = is_possible && fits_inline(cli, i, vxc_bytes_of(word)) &&
                           (is_inline || strchr("uckoU", before.tag) == NULL);
             vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
@@ -177,7 +173,7 @@ static bool is_misplaced(const char *noun, struct vxc_bytes given, struct vxc_by
 {
     const char tag = vxc_value_parse(vxc_slice_of(corrected)).tag;
 
-    if (is_same(given, corrected)) {
+    if (vxc_bytes_equal(given, corrected)) {
         return false;
     }
     if (tag != vxc_value_parse(vxc_slice_of(given)).tag) {
@@ -399,8 +395,10 @@ void vxc_guard_explain_miss(struct vxc_typed *t, const struct vxc_request *reque
         !t->is_found) {
         return;
     }
-    if (!is_same(request->key, corrected.key) || !is_same(request->expected, corrected.expected) ||
-        (!vxc_typed_stores(request->operation) && !is_same(request->value, corrected.value))) {
+    if (!vxc_bytes_equal(request->key, corrected.key) ||
+        !vxc_bytes_equal(request->expected, corrected.expected) ||
+        (!vxc_typed_stores(request->operation) &&
+         !vxc_bytes_equal(request->value, corrected.value))) {
         suggest(&command, t->cli, request, &corrected, false);
     }
     if (command.size > 0) {

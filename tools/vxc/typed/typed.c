@@ -8,7 +8,6 @@
 #include "base/order.h"
 #include "client/payload.h"
 #include "storage/state/row.h"
-#include "tools/vxc/source.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
 
@@ -138,10 +137,9 @@ static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, str
 {
     const bool is_set = scan->operation == VXC_CALL_SET_SCAN;
 
-    return vxc_typed_stores(write->operation) &&
-           vxc_slice_equal(vxc_slice_of(write->name), vxc_slice_of(scan->name)) &&
-           vxc_slice_equal(vxc_slice_of(is_set ? write->value : write->key), vxc_slice_of(key)) &&
-           (value.data == NULL || vxc_slice_equal(vxc_slice_of(write->value), vxc_slice_of(value)));
+    return vxc_typed_stores(write->operation) && vxc_bytes_equal(write->name, scan->name) &&
+           vxc_bytes_equal(is_set ? write->value : write->key, key) &&
+           (value.data == NULL || vxc_bytes_equal(write->value, value));
 }
 
 /* Fills t->sample from one page. Returns whether any key is valid, including the written ones. */
@@ -227,7 +225,7 @@ static bool find_expiry(struct vxc_typed *t, const struct vxc_request *request,
     scan.what = VXC_ROWS_TIMED_ENTRIES;
     scan.limit_rows = SAMPLE_ROWS_MAX;
     scan.limit_bytes = SAMPLE_BYTES_MAX;
-    vxc_source_set_prefix(&scan, wanted);
+    vxc_request_set_prefix(&scan, wanted);
     while (look_up(t, scan, false)) {
         while (!is_found && vxc_rows_next(&t->reply.rows, &key, &value)) {
             is_found = vxc_slice_equal(vxc_slice_of(key), wanted) && value.size >= EXPIRY_SIZE;
@@ -465,8 +463,7 @@ static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
     is_resolved = request->value.data == NULL || resolve_value(t, request, &value, current.value);
     if (is_resolved && request->expected.data != NULL) {
         is_resolved = resolve_value(t, request, &expected, current.value);
-        t->is_found = t->is_found &&
-                      vxc_slice_equal(vxc_slice_of(request->expected), vxc_slice_of(current.value));
+        t->is_found = t->is_found && vxc_bytes_equal(request->expected, current.value);
     }
     vxc_reply_free(&current);
     return is_resolved;

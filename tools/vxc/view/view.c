@@ -4,7 +4,6 @@
 #include "base/right.h"
 #include "client/levels.h"
 #include "client/payload.h"
-#include "tools/vxc/source.h"
 
 #include <stdlib.h>
 
@@ -62,7 +61,7 @@ struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operatio
 {
     struct vxc_request request = vxc_request(operation);
 
-    vxc_source_set_prefix(&request, vxc_slice_of(vxc_text(cli->value[VXC_OPTION_PREFIX])));
+    vxc_request_set_prefix(&request, vxc_slice_of(vxc_text(cli->value[VXC_OPTION_PREFIX])));
     return request;
 }
 

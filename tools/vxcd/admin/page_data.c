@@ -88,7 +88,7 @@ static bool prepare_objects(struct page_query *q, const struct page_arguments *a
 {
     (void)q;
     request->operation = types[type].list;
-    page_set_prefix(request, arguments->prefix);
+    vxc_request_set_prefix(request, vxc_slice_of(arguments->prefix));
     return true;
 }
 
@@ -151,12 +151,10 @@ static bool prepare_keys(struct page_query *q, const struct page_arguments *argu
                              vxc_slice_of(arguments->prefix), &q->scratch) != 0) {
         return false;
     }
-    const struct vxc_bytes prefix = vxc_bytes(q->scratch.data, q->scratch.size);
-
     request->operation = types[type].scan;
     request->name = arguments->name;
     request->what = type == MAP ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_KEYS;
-    page_set_prefix(request, prefix);
+    vxc_request_set_prefix(request, vxc_buffer_slice(&q->scratch));
     return true;
 }
 

@@ -21,7 +21,7 @@ static bool prepare_locks(struct page_query *q, const struct page_arguments *arg
     (void)q;
     request->operation = VXC_CALL_LOCK_SEARCH;
     request->what = part == AWAITED ? VXC_LOCKS_AWAITED : VXC_LOCKS_HELD;
-    page_set_prefix(request, arguments->prefix);
+    vxc_request_set_prefix(request, vxc_slice_of(arguments->prefix));
     return true;
 }
 
@@ -70,11 +70,10 @@ static json_t *convert_node(struct page_query *q, const struct page_arguments *a
         s->node_id.size == 0) {
         return NULL;
     }
-    const struct vxc_bytes namespace_name =
-        vxc_bytes(s->namespace_name.data, s->namespace_name.size);
+    const struct vxc_bytes namespace_name = vxc_bytes_of(s->namespace_name);
 
     if ((arguments->namespace_name.data != NULL &&
-         !page_equal(namespace_name, arguments->namespace_name)) ||
+         !vxc_bytes_equal(namespace_name, arguments->namespace_name)) ||
         vxc_buffer_put_bytes(&q->scratch, s->namespace_name) != 0 ||
         vxc_buffer_put_bytes(&q->scratch, s->node_id) != 0) {
         return NULL;
@@ -82,7 +81,7 @@ static json_t *convert_node(struct page_query *q, const struct page_arguments *a
     json_t *node = page_session(s);
 
     page_add_ref(node, "namespace_ref", namespace_name);
-    page_add_ref(node, "ref", vxc_bytes(s->node_id.data, s->node_id.size));
+    page_add_ref(node, "ref", vxc_bytes_of(s->node_id));
     return node;
 }
 
@@ -94,13 +93,6 @@ static void add_event_bus(json_t *node, struct vxc_bytes info)
     page_add_text(node, "bus_host", vxc_text(page_string(json, "host")));
     page_add_number(node, "bus_port", (uint64_t)json_integer_value(json_object_get(json, "port")));
     json_decref(json);
-}
-
-static struct vxc_bytes read_bytes(struct vxc_reader *reader)
-{
-    const struct vxc_slice bytes = vxc_reader_bytes(reader);
-
-    return vxc_bytes(bytes.data, bytes.size);
 }
 
 int page_list_nodes(struct page_query *q, const struct page_arguments *arguments)
@@ -120,8 +112,9 @@ int page_list_nodes(struct page_query *q, const struct page_arguments *arguments
             struct vxc_request request = vxc_request(VXC_CALL_NODE_GET);
 
             /* A namespace cannot be removed while it has a session. */
-            (void)vxc_local_client_hello(q->client, vxc_text(""), read_bytes(&names));
-            request.key = read_bytes(&names);
+            (void)vxc_local_client_hello(q->client, vxc_text(""),
+                                         vxc_bytes_of(vxc_reader_bytes(&names)));
+            request.key = vxc_bytes_of(vxc_reader_bytes(&names));
             numbers[count] = vxc_local_client_request(q->client, &request);
         }
         rv = page_query_await(q, numbers[0], NULL);
@@ -140,7 +133,7 @@ static bool prepare_addresses(struct page_query *q, const struct page_arguments 
 {
     (void)q, (void)part;
     request->operation = VXC_CALL_REGISTRATION_LIST;
-    page_set_prefix(request, arguments->prefix);
+    vxc_request_set_prefix(request, vxc_slice_of(arguments->prefix));
     return true;
 }
 
@@ -163,7 +156,7 @@ static json_t *convert_address(struct page_query *q, const struct page_arguments
     page_add_number(out, "consumers", consumers.count);
     page_put(out, "nodes", json_incref(nodes));
     while (vxc_list_next_pair(&consumers, &node_id, &registration)) {
-        json_t *text = page_text(vxc_bytes(node_id.data, node_id.size));
+        json_t *text = page_text(vxc_bytes_of(node_id));
         const char *name = json_string_value(text);
         const json_t *count = json_object_get(nodes, name);
 

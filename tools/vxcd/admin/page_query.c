@@ -43,27 +43,14 @@ int page_query_call(struct page_query *q, const struct vxc_request *request,
 
 /* ---- lists ---- */
 
-void page_set_prefix(struct vxc_request *request, struct vxc_bytes prefix)
-{
-    if (prefix.size > 0) {
-        request->flags |= VXC_REQUEST_PREFIX;
-        request->key = prefix;
-    }
-}
-
 bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix)
 {
     return vxc_slice_has_prefix(vxc_slice_of(name), vxc_slice_of(prefix));
 }
 
-bool page_equal(struct vxc_bytes a, struct vxc_bytes b)
-{
-    return a.size == b.size && page_has_prefix(a, b);
-}
-
 bool page_is(struct vxc_bytes argument, const char *text)
 {
-    return page_equal(argument, vxc_text(text));
+    return vxc_bytes_equal(argument, vxc_text(text));
 }
 
 /* The cursor of a list is the letter of its part, followed by the node's cursor in that part. */
@@ -145,7 +132,7 @@ static json_t *match_name(struct page_query *q, const struct page_arguments *arg
                           unsigned part, struct vxc_bytes name, struct vxc_bytes id)
 {
     (void)q, (void)part, (void)id;
-    return page_equal(name, arguments->namespace_name) ? json_true() : NULL;
+    return vxc_bytes_equal(name, arguments->namespace_name) ? json_true() : NULL;
 }
 
 /* A hello to the primary would create a missing namespace. */

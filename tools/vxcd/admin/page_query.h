@@ -58,10 +58,7 @@ int page_query_enter(struct page_query *query, struct vxc_bytes namespace_name);
 int page_query_list(struct page_query *query, const struct page_list *list,
                     const struct page_arguments *arguments);
 
-/* Restricts a scan to a prefix. The node compares only the start of a long one. */
-void page_set_prefix(struct vxc_request *request, struct vxc_bytes prefix);
 bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
-bool page_equal(struct vxc_bytes a, struct vxc_bytes b);
 bool page_is(struct vxc_bytes argument, const char *text);
 
 #endif

@@ -6,7 +6,7 @@
 
 static void add_slice(json_t *object, const char *name, struct vxc_slice value)
 {
-    page_add_text(object, name, vxc_bytes(value.data, value.size));
+    page_add_text(object, name, vxc_bytes_of(value));
 }
 
 /* Clients of older releases report no process. */
