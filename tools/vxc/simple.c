@@ -491,7 +491,7 @@ static int run(struct vxc_cli *cli, bool nowhere)
 
     typed.accepts_untagged = !vxc_typed_stores(request.operation);
     rv = rv != 0 ? rv : fill_request(cli, &request);
-    rv = rv != 0 || nowhere ? rv : vxc_typed_encode(&typed, &request);
+    rv = rv != 0 || nowhere ? rv : vxc_typed_encode(&typed, &request, "");
     if (rv == 0) {
         rv = cli->command->show >= VXC_SHOW_KEYS ? run_listing(&typed, &request, nowhere)
              : nowhere ? show_reply(cli, &(struct vxc_reply){.message = ""})

@@ -123,16 +123,6 @@ static int show_nowhere(struct vxc_txn *t)
 
 /* ---- the command ---- */
 
-static int encode(struct vxc_typed *typed, struct vxc_request *call, const char *place)
-{
-    if (!typed->encodes || vxc_typed_resolve(typed, call)) {
-        return 0;
-    }
-    return typed->status != 0
-               ? typed->status
-               : vxc_cli_fail(typed->cli, VXC_EXIT_USAGE, "%s: %s", place, typed->problem);
-}
-
 static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *condition)
 {
     struct vxc_request read = vxc_request(condition->target);
@@ -141,7 +131,7 @@ static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *co
     read.name = condition->name;
     read.expected = condition->expected;
     *key = condition->key;
-    const int rv = encode(typed, &read, "if");
+    const int rv = vxc_typed_encode(typed, &read, "if");
 
     condition->key = *key;
     condition->expected = read.expected;
@@ -162,7 +152,7 @@ static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
             char place[32];
 
             (void)snprintf(place, sizeof place, "%s[%zu]", branch == 0 ? "then" : "else", i);
-            rv = encode(typed, &t->calls[branch][i], place);
+            rv = vxc_typed_encode(typed, &t->calls[branch][i], place);
             rv = rv != 0 ? rv
                          : vxc_guard_operation(typed, &t->calls[branch][i], place,
                                                &lost_ttls_ms[branch][i]);

@@ -292,7 +292,7 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
     typed->accepts_untagged = true;
     typed->value_tag = typed->key_tag; /* the key of a set is its value */
     if (typed->encodes) {
-        rv = vxc_typed_encode(typed, &read);
+        rv = vxc_typed_encode(typed, &read, "");
     } else if (!vxc_out_is_interactive(&typed->cli->out) ||
                !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
                !vxc_typed_resolve(typed, &read)) {

@@ -112,7 +112,7 @@ static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
         if (is_inline ? !vxc_bytes_equal(bytes, field_of(given, fields[i]))
                       : before.problem == NULL) {
             is_possible = is_possible && fits_inline(cli, i, vxc_bytes_of(word)) &&
-                          (is_inline || strchr("uckoU", before.tag) == NULL);
+                          (is_inline || strchr(VXC_TYPED_BINARY_TAGS, before.tag) == NULL);
             vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
             argv[i] = (char *)words[i].data;
         }

@@ -396,7 +396,7 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     if ((given.problem == NULL || t->accepts_untagged) && exists(t, request, a, bytes)) {
         return true;
     }
-    if (!is_stored_form || strchr("uckoU", given.tag) == NULL) { /* else the payload is no text */
+    if (!is_stored_form || strchr(VXC_TYPED_BINARY_TAGS, given.tag) == NULL) {
         find_tags(t, request, a, text, tags);
     }
     t->other_tag = (char)(a->is_key ? tags[1] : t->other_tag);
@@ -490,10 +490,12 @@ bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
     return is_resolved && !t->has_failed;
 }
 
-int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request)
+int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request, const char *place)
 {
     if (!t->encodes || vxc_typed_resolve(t, request)) {
         return 0;
     }
-    return t->status != 0 ? t->status : vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "%s", t->problem);
+    return t->status != 0 ? t->status
+                          : vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "%s%s%s", place,
+                                         place[0] != '\0' ? ": " : "", t->problem);
 }

@@ -12,6 +12,8 @@
 #include "tools/inspect/value.h"
 #include "tools/vxc/cli.h"
 
+#define VXC_TYPED_BINARY_TAGS "uckoU" /* the types whose payload is not their text */
+
 /* What the first entries of a collection reveal. */
 struct vxc_sample {
     int scan;               /* the operation that read them; 0 = none yet */
@@ -66,8 +68,9 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
  * sample shares, else JsonObject, JsonArray or String by its first character. False, with
  * `problem`, if one cannot have its type. */
 bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
-/* The same if --type is given. Returns 0, or an exit status after a message. */
-int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request);
+/* The same if --type is given. Returns 0, or an exit status after a message. `place` is the
+ * position in a transaction, such as "then[0]", or "". */
+int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *place);
 
 /* The remaining TTL of a map entry, or 0 if it has none. False if the entry does not exist, the
  * lookup fails, or the server is too old for it. Never prints a message. */
