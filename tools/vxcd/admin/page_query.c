@@ -135,7 +135,7 @@ static json_t *match_name(struct page_query *q, const struct page_arguments *arg
     return vxc_bytes_equal(name, arguments->namespace_name) ? json_true() : NULL;
 }
 
-/* A hello to the primary would create a missing namespace. */
+/* A hello from the admin port succeeds even if the namespace is missing, so search for it first. */
 int page_query_enter(struct page_query *q, struct vxc_bytes name)
 {
     static const struct page_list names = {1, PAGE_REQUESTS_MAX, 1, prepare_names, match_name};
