@@ -39,6 +39,13 @@
  * restarts in about the smallest. */
 #define VXC_CLIENT_RECONNECT_MS_MIN 20u
 #define VXC_CLIENT_RECONNECT_MS_MAX 1000u
+/* ms until a denied client retries with the same credentials; it doubles with each denial. The
+ * maximum is well within a session timeout, so that a correction on the server is noticed. */
+#define VXC_CLIENT_DENIED_MS_MIN 100u
+#define VXC_CLIENT_DENIED_MS_MAX 2000u
+/* The factor by which failures can extend the timeout of a connection attempt: enough for a slow
+ * link, while a dead address delays the others only for a bounded time. */
+#define VXC_CLIENT_TIMEOUT_GROWTH_MAX 16u
 /* ms until a node that is not the primary is asked again. An election takes one election timeout or
  * two, and a write is to be possible within a second of the old primary's end … */
 #define VXC_CLIENT_SEARCH_MS_MIN 10u
@@ -271,6 +278,10 @@
 #define VXC_STORE_KEPT_BYTES   (32ull * VXC_MIB)
 #define VXC_STORE_KEPT_MS      5000u
 #define VXC_LMDB_DATABASES_MAX 16u /* named databases, never one per map */
+/* ms until a failed compaction is retried. It doubles with each failure, because an attempt may
+ * copy the whole state. */
+#define VXC_COMPACT_RETRY_MS_MIN 60000u
+#define VXC_COMPACT_RETRY_MS_MAX 3600000u
 /* bytes of keys and values: the default of --state-quota, and the limit of state format 1 */
 #define VXC_QUOTA_BYTES_DEFAULT (64ull << 30)
 #define VXC_QUOTA_BYTES_MAX     (VXC_LMDB_MAP_SIZE / 2) /* pages may be half empty */
@@ -485,6 +496,12 @@
 /* Bytes queued for a slow reader of standard output: about 200,000 small events. */
 #define VXC_WATCH_OUTPUT_BYTES_MAX (16u * VXC_MIB)
 
+/* ---- requests of vxc to the Kubernetes API ---- */
+/* ms until a failed request is retried. It doubles with each failure, up to a maximum at which a
+ * recovery is still noticed soon. */
+#define VXC_KUBERNETES_RETRY_MS_MIN 100u
+#define VXC_KUBERNETES_RETRY_MS_MAX 3200u
+
 /* ---- commands that run under a lock (vxc lock run) ---- */
 #define VXC_LOCK_KILL_MS     5000u  /* from SIGTERM to SIGKILL when lock or command are gone */
 #define VXC_LOCK_PATIENCE_MS 10000u /* the same when vxc is told to end: work is cleaned up first */
@@ -587,7 +604,9 @@
 #define VXC_REMOTE_PATIENCE_MS 5000u
 /* bytes of --log-retention; the index of that much log takes 400 MiB of memory */
 #define VXC_LOG_RETENTION_MAX (1ull << 40)
-/* ms between snapshots for a remote standby whose transfers keep failing, at most */
+/* ms between snapshots for a remote standby whose transfers keep failing. It doubles with each
+ * failure, because every attempt loads the primary and the WAN. */
+#define VXC_REMOTE_IMAGE_DELAY_MS_MIN 1000u
 #define VXC_REMOTE_IMAGE_DELAY_MS_MAX 600000u
 /* ms that a member waits for connections within its site before it fetches over the WAN: several
  * attempts to dial */

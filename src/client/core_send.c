@@ -13,10 +13,9 @@
  */
 #include "client/core_internal.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 #include "base/planted.h"
-
-enum { DOUBLINGS_MAX = 6 }; /* of the backoff: more would exceed its maximum */
 
 /* ---- one request ---- */
 
@@ -189,11 +188,11 @@ void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms)
         send->discards_reads |= !p->was_queued && !VXC_PLANTED(read_passes_refused_write);
     }
     if (send->retry_ms == 0) {
-        const uint64_t delay_ms =
-            vxc_min_u64(VXC_CLIENT_BUSY_RETRY_MS_MIN << p->backoffs, VXC_CLIENT_BUSY_RETRY_MS_MAX);
+        const uint64_t delay_ms = vxc_backoff_delay(VXC_CLIENT_BUSY_RETRY_MS_MIN,
+                                                    VXC_CLIENT_BUSY_RETRY_MS_MAX, p->backoffs);
 
-        p->backoffs = (uint8_t)vxc_min_u64(p->backoffs + 1u, DOUBLINGS_MAX);
-        send->retry_ms = now_ms + delay_ms / 2 + vxc_core_random(core) % (delay_ms / 2 + 1);
+        p->backoffs = (uint8_t)vxc_min_u64(p->backoffs + 1u, UINT8_MAX);
+        send->retry_ms = now_ms + vxc_backoff_jitter(delay_ms, vxc_core_random(core));
     }
 }
 

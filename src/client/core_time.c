@@ -6,6 +6,7 @@
  */
 #include "client/core_internal.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 #include "base/planted.h"
 
@@ -118,10 +119,10 @@ void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms)
 /* How long a server may be silent that has to say something. */
 static uint64_t patience(const struct vxc_core *core)
 {
-    const unsigned doubled = core->silent_count < 4 ? core->silent_count : 4;
     uint64_t alone = vxc_min_u64(3 * vxc_min_u64(ping_interval(core), VXC_CLIENT_SILENCE_MS_ALONE),
                                  VXC_CLIENT_SILENCE_MS_ALONE);
-    uint64_t others = (uint64_t)VXC_CLIENT_SILENCE_MS << doubled;
+    uint64_t others =
+        vxc_backoff_delay(VXC_CLIENT_SILENCE_MS, VXC_CLIENT_SILENCE_MS_ALONE, core->silent_count);
 
     /* After packet loss, a new connection recovers sooner than TCP's retransmissions. */
     if (core->session.id != 0) {

@@ -9,20 +9,19 @@
  * changed. */
 #include "client/client_internal.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 
-#define BACKOFF_MS_MIN 100u  /* after the first denial; doubles with each further one */
-#define BACKOFF_MS_MAX 2000u /* well within a session timeout, for a change on the server's side */
-#define CHECK_MS       250u  /* between checks of the files while nobody calls */
+#define CHECK_MS 250u /* between checks of the files while nobody calls */
 
 static uint64_t backoff_ms(const struct vxc_client *client)
 {
-    const uint64_t doubled_ms = (uint64_t)BACKOFF_MS_MIN << vxc_min_u64(client->denial.count, 16);
-    const uint64_t limit_ms = vxc_min_u64(doubled_ms, BACKOFF_MS_MAX);
+    const uint64_t limit_ms =
+        vxc_backoff_delay(VXC_CLIENT_DENIED_MS_MIN, VXC_CLIENT_DENIED_MS_MAX, client->denial.count);
     uint32_t random;
 
     client->clock->random(client->clock->data, &random, sizeof random);
-    return limit_ms / 2 + random % (limit_ms / 2 + 1);
+    return vxc_backoff_jitter(limit_ms, random);
 }
 
 static void fail_calls(struct vxc_client *client)

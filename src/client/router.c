@@ -1,5 +1,6 @@
 #include "client/router.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 #include "base/planted.h"
 #include "base/site.h"
@@ -195,12 +196,17 @@ bool vxc_router_has_others(const struct vxc_router *router)
     return router->count > 1;
 }
 
+/* Doubles `first_ms` for each failure of the current address. */
+static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first_ms)
+{
+    return vxc_backoff_delay(first_ms, VXC_CLIENT_TIMEOUT_GROWTH_MAX * first_ms,
+                             router->places[router->at].failures);
+}
+
 /* The limit, doubled by each failure of the place, if there is something else to be tried. */
 static uint64_t patience_ms(const struct vxc_router *router, uint64_t limit_ms, bool has_others)
 {
-    const unsigned failures = router->places[router->at].failures;
-
-    limit_ms <<= failures < 4 ? failures : 4;
+    limit_ms = grown_timeout_ms(router, limit_ms);
     if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_ALONE) {
         limit_ms = VXC_CLIENT_CONNECT_MS_ALONE;
     }
@@ -231,8 +237,7 @@ uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
 uint64_t vxc_router_scout_attempt_ms(const struct vxc_router *router,
                                      const struct vxc_router *scout)
 {
-    const uint64_t ms = (uint64_t)VXC_CLIENT_SCOUT_CONNECT_MS
-                        << vxc_min_u64(scout->places[scout->at].failures, 4);
+    const uint64_t ms = grown_timeout_ms(scout, VXC_CLIENT_SCOUT_CONNECT_MS);
 
     return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
 }
@@ -248,11 +253,16 @@ bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms)
            now_ms - router->search_began_ms >= VXC_CLIENT_SEARCH_EAGER_MS;
 }
 
+static uint32_t next_random(struct vxc_router *router)
+{
+    router->random = router->random * 1664525u + 1013904223u;
+    return router->random >> 8;
+}
+
 /* From min to max. Spreads the clients of a node that has ended, guards nothing. */
 static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
 {
-    router->random = router->random * 1664525u + 1013904223u;
-    return min + (router->random >> 8) % (max - min + 1);
+    return min + next_random(router) % (max - min + 1);
 }
 
 static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
@@ -500,15 +510,15 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
     struct vxc_router_place *place = &router->places[router->at];
     const uint64_t first_ms =
         router->is_scout ? VXC_CLIENT_SCOUT_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
-    uint64_t delay_ms = first_ms << (place->failures < 6 ? place->failures : 6);
+    uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, place->failures);
 
     /* Where nobody answers, the next attempt costs time again: the others come first. */
-    if ((silent && vxc_router_has_others(router)) || delay_ms > VXC_CLIENT_RECONNECT_MS_MAX) {
+    if (silent && vxc_router_has_others(router)) {
         delay_ms = VXC_CLIENT_RECONNECT_MS_MAX;
     }
     place->failures++;
     place->turn++;
-    place->due_ms = now_ms + chance(router, delay_ms / 2, delay_ms);
+    place->due_ms = now_ms + vxc_backoff_jitter(delay_ms, next_random(router));
     choose(router, now_ms);
     if (place->is_queued && vxc_endpoints_equal(&place->endpoint, &router->redirect.primary)) {
         vxc_router_go(router, &router->redirect.follower);

@@ -1,6 +1,7 @@
 /* The socket of a client: where to connect and when, reading, writing. */
 #include "client/client_internal.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 #include "tls/stream.h"
 
@@ -267,10 +268,7 @@ static void finish_lookup(struct vxc_client *client)
  * leaves too early comes again and again. */
 static uint64_t shake_ms(const struct vxc_client *client)
 {
-    const unsigned times = client->tls.slow < 8 ? client->tls.slow : 8;
-    const uint64_t ms = (uint64_t)VXC_TLS_PATIENCE_MS_MIN << times;
-
-    return ms < VXC_TLS_PATIENCE_MS_MAX ? ms : VXC_TLS_PATIENCE_MS_MAX;
+    return vxc_backoff_delay(VXC_TLS_PATIENCE_MS_MIN, VXC_TLS_PATIENCE_MS_MAX, client->tls.slow);
 }
 
 static void await_handshake(struct vxc_client *client)

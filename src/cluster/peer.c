@@ -1,6 +1,6 @@
 /* The peers of a node: the other members, and the addresses at which one may be. */
+#include "base/backoff.h"
 #include "base/endpoint.h"
-#include "base/order.h"
 #include "cluster/cluster_internal.h"
 
 #include <string.h>
@@ -54,9 +54,9 @@ void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer)
     uint64_t random;
 
     c->clock->random(c->clock->data, &random, sizeof random);
-    peer->delay_ms = peer->delay_ms == 0 ? VXC_PEER_REDIAL_MS_MIN
-                                         : vxc_min_u64(2 * peer->delay_ms, VXC_PEER_REDIAL_MS_MAX);
-    peer->dial_ms = vxc_cluster_now_ms(c) + peer->delay_ms / 2 + random % (peer->delay_ms / 2 + 1);
+    peer->delay_ms =
+        vxc_backoff_next(VXC_PEER_REDIAL_MS_MIN, VXC_PEER_REDIAL_MS_MAX, peer->delay_ms);
+    peer->dial_ms = vxc_cluster_now_ms(c) + vxc_backoff_jitter(peer->delay_ms, random);
 }
 
 /* What options and member table say of the peer at present. */

@@ -1,5 +1,6 @@
 #include "cluster/supply.h"
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
@@ -141,8 +142,8 @@ static void remove_consumer(struct vxc_supply *s, struct consumer *c, const char
 
 static void postpone_remote(struct vxc_supply *s, const char *why)
 {
-    s->remote_delay_ms =
-        vxc_min_u64(vxc_max_u64(2 * s->remote_delay_ms, OFFER_MS), VXC_REMOTE_IMAGE_DELAY_MS_MAX);
+    s->remote_delay_ms = vxc_backoff_next(VXC_REMOTE_IMAGE_DELAY_MS_MIN,
+                                          VXC_REMOTE_IMAGE_DELAY_MS_MAX, s->remote_delay_ms);
     s->remote_retry_ms = now_ms(s) + s->remote_delay_ms;
     vxc_logger_event(s->options.logger, VXC_LOGGED_REMOTE_SNAPSHOT_ABANDONED,
                      "retry_ms=%" PRIu64 " why=\"%s\"", s->remote_delay_ms, why);

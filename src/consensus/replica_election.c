@@ -4,6 +4,7 @@
  * longer than the election timeout, so the timeout is extended until there is a primary. */
 #include "consensus/replica_internal.h"
 
+#include "base/backoff.h"
 #include "base/order.h"
 #include "base/planted.h"
 
@@ -22,7 +23,7 @@ void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint
 
     /* The backoff is for slow disks of other members, which this one cannot measure. */
     if (term > replica->vote.term && ++e->terms > PROMPT_ELECTIONS) {
-        e->backoff_ms = vxc_min_u64(2 * vxc_max_u64(e->backoff_ms, configured_ms), limit_ms);
+        e->backoff_ms = vxc_backoff_next(2 * configured_ms, limit_ms, e->backoff_ms);
     }
     e->store_ms = duration_ms;
     vxc_engine_extend_election_timeout(

@@ -17,6 +17,7 @@
  * loop thread changes the files, as it renews the environment (store_renew.c). */
 #include "storage/state/store_internal.h"
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/memory.h"
@@ -38,8 +39,6 @@ enum {
     SWAP_MS = 2000,          /* that the storage thread waits for the loop thread … */
     SWAP_ASK_MS = 10,        /* … and asks it again */
     BUSY_MS = 60 * 1000,     /* with that much free until a store without a pause is compacted */
-    PAUSE_MS = 60 * 1000,    /* after a copy that was given up; it doubles … */
-    PAUSE_MS_MAX = 3600 * 1000,
 };
 
 /* bytes that are worth a copy; less of them is soon filled again */
@@ -400,11 +399,11 @@ void vxc_store_compact(struct vxc_store *store)
         flush_folder(store);
         writer->compact_pause_ms = 0;
     } else if (read) {
-        writer->compact_pause_ms = PAUSE_MS;
+        writer->compact_pause_ms = VXC_COMPACT_RETRY_MS_MIN;
     } else {
         vxc_store_drop_compact(store);
-        writer->compact_pause_ms =
-            vxc_min_u64(vxc_max_u64(2 * writer->compact_pause_ms, PAUSE_MS), PAUSE_MS_MAX);
+        writer->compact_pause_ms = vxc_backoff_next(
+            VXC_COMPACT_RETRY_MS_MIN, VXC_COMPACT_RETRY_MS_MAX, writer->compact_pause_ms);
     }
     if (old >= 0) {
         (void)close(old); /* nothing was written through it */

@@ -1,5 +1,6 @@
 #include "cluster/discovery/discovery.h"
 
+#include "base/backoff.h"
 #include "base/lookup.h"
 #include "base/memory.h"
 #include "cluster/cluster_internal.h"
@@ -402,7 +403,7 @@ static void end_round(struct vxc_discovery *d, uint64_t now_ms)
     choose_referral(d);
     pause_ms = d->options.on_round(d->options.data, d->answers, d->count);
     clock->random(clock->data, &random, sizeof random);
-    d->due_ms = now_ms + pause_ms / 2 + random % (pause_ms / 2 + 1);
+    d->due_ms = now_ms + vxc_backoff_jitter(pause_ms, random);
 }
 
 uint64_t vxc_discovery_turn(struct vxc_discovery *d)

@@ -1,3 +1,4 @@
+vxc_test(base backoff LINK vxc_base)
 vxc_test(base budget LINK vxc_base)
 vxc_test(base memory_limit LINK vxc_base)
 vxc_test(base bytes LINK vxc_base)

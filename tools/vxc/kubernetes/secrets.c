@@ -1,6 +1,8 @@
 #include "tools/vxc/kubernetes/secrets.h"
 
+#include "base/backoff.h"
 #include "base/clock.h"
+#include "base/limits.h"
 #include "base/order.h"
 #include "tls/external.h"
 #include "tools/vxc/cli.h"
@@ -17,8 +19,6 @@
 enum {
     TIMEOUT_MS_DEFAULT = 120000, /* covers a restart of the API server */
     ATTEMPT_MS = 30000,          /* after that, a new connection may reach another API server */
-    BACKOFF_MS_MIN = 100,
-    BACKOFF_DOUBLINGS_MAX = 5, /* up to 3.2 s, so that a recovery is noticed soon */
 };
 
 enum {
@@ -108,8 +108,9 @@ void vxc_secrets_close(struct vxc_secrets *s)
 bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_t minimum_ms,
                           struct vxc_error *err)
 {
-    const uint64_t pause_ms = vxc_max_u64(
-        minimum_ms, (uint64_t)BACKOFF_MS_MIN << vxc_min_u64(attempt, BACKOFF_DOUBLINGS_MAX));
+    const uint64_t pause_ms =
+        vxc_max_u64(minimum_ms, vxc_backoff_delay(VXC_KUBERNETES_RETRY_MS_MIN,
+                                                  VXC_KUBERNETES_RETRY_MS_MAX, attempt));
 
     if (vxc_clock_now_ms() + pause_ms >= s->deadline_ms) {
         (void)vxc_error_prefix(err, "--timeout allows no further attempt");
