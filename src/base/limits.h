@@ -286,6 +286,27 @@
 #define VXC_QUOTA_BYTES_DEFAULT (64ull << 30)
 #define VXC_QUOTA_BYTES_MAX     (VXC_LMDB_MAP_SIZE / 2) /* pages may be half empty */
 
+/* ---- duty cycles of background work (duty_cycle.h) ---- */
+/* The pause of a snapshot's thread at full load, as a multiple of its CPU time, so that it uses a
+ * quarter of a core. The maximum is short because a cancellation waits for the pause. */
+#define VXC_PACE_PAUSE_TIMES  3u
+#define VXC_PACE_PAUSE_NS_MAX 100000000u
+/* The pause after a step that frees part of a deleted file, as a multiple of its duration, so that
+ * the log has the disk most of the time. The maximum is short because a stopping node waits. */
+#define VXC_DISK_RELEASE_PAUSE_TIMES  3u
+#define VXC_DISK_RELEASE_PAUSE_NS_MAX 100000000u
+/* The pause after a compaction of scattered free pages, as a multiple of its duration. Commits wait
+ * for such a compaction, and some workloads fragment the file again immediately. */
+#define VXC_HOLES_PAUSE_TIMES  50u
+#define VXC_HOLES_PAUSE_MS_MIN 60000u
+/* The pause after trimming the heap, as a multiple of its duration, so that trimming takes at most
+ * a fifth of the event loop's time. */
+#define VXC_TRIM_PAUSE_TIMES 4u
+/* The pause after a checkpoint of reclaimed rows, as a multiple of its duration, so that the
+ * slowest disk sets the pace. The maximum keeps one stalled commit from delaying reclamation. */
+#define VXC_RECLAIM_PAUSE_TIMES  1u
+#define VXC_RECLAIM_PAUSE_MS_MAX 1000u
+
 /* ---- disk space ---- */
 /* bytes preallocated behind the state file for the pages that deletes copy: three commits that each
  * expire VXC_REAP_ROWS_PER_ENTRY scattered rows fit the minimum */

@@ -1,13 +1,14 @@
 #include "cluster/pace.h"
 
+#include "base/duty_cycle.h"
+#include "base/limits.h"
 #include "base/order.h"
 #include "storage/state/stall.h"
 
 #include <time.h>
 
 enum {
-    PAUSE_NS_MAX = 100 * 1000 * 1000, /* a cancellation waits for the pause */
-    PAUSE_NS_MIN = 200 * 1000,        /* a shorter one would mostly be timer slack */
+    PAUSE_NS_MIN = 200 * 1000, /* a shorter one would mostly be timer slack */
     POLL_NS = 10 * 1000 * 1000,
     POLLS_MAX = 200,             /* for one chunk, so that the receiver sees progress */
     UNUSED_STALLS_MAX = 2000,    /* those of VXC_PACE_LOOK_MS on a fast disk */
@@ -103,19 +104,22 @@ static void share_reads(struct vxc_pace *pace)
 
 void vxc_pace_pause(struct vxc_pace *pace)
 {
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_PACE_PAUSE_TIMES,
+                                                .pause_max = VXC_PACE_PAUSE_NS_MAX};
     const bool pauses = atomic_load(&pace->pauses);
     struct timespec time;
     uint64_t cpu_ns, pause_ns;
 
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time); /* cannot fail for the calling thread */
     cpu_ns = (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
-    pause_ns = (cpu_ns - pace->cpu_ns) * VXC_PACE_PAUSE_TIMES * atomic_load(&pace->work_per_s) /
-               VXC_PACE_FULL_WORK_PER_S;
+    pause_ns =
+        vxc_duty_cycle_pause(&cycle, (cpu_ns - pace->cpu_ns) * atomic_load(&pace->work_per_s) /
+                                         VXC_PACE_FULL_WORK_PER_S);
     if (!pauses || pause_ns >= PAUSE_NS_MIN) {
         pace->cpu_ns = cpu_ns;
     }
     if (pauses && pause_ns >= PAUSE_NS_MIN) {
-        time = (struct timespec){.tv_nsec = (long)vxc_min_u64(pause_ns, PAUSE_NS_MAX)};
+        time = (struct timespec){.tv_nsec = (long)pause_ns};
         (void)nanosleep(&time, NULL); /* a shorter pause is harmless */
     }
     share_reads(pace);

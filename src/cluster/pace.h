@@ -26,7 +26,6 @@ enum {
     VXC_PACE_LOOK_MS = 100,
     VXC_PACE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
     VXC_PACE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
-    VXC_PACE_PAUSE_TIMES = 3,         /* the CPU time used since the last pause, at full load */
     VXC_PACE_STALLS_PER_READ = 4,     /* of the event loop, for each disk read of the thread */
     VXC_PACE_SEND_BYTES_PER_MS = 32 * 1024, /* to each member: a quarter of a 1 Gbit/s link */
     VXC_PACE_SEND_MS = 2,                   /* between two pieces */

@@ -8,6 +8,7 @@
  * the removal, and is slowed by its full cost like any other. */
 #include "consensus/replica_internal.h"
 
+#include "base/duty_cycle.h"
 #include "base/order.h"
 #include "base/planted.h"
 #include "fsm/prefetch.h"
@@ -15,7 +16,7 @@
 enum {
     WORK_PER_ROW = 16,     /* units of apply work, so that a batch takes about one turn */
     BATCHES_MAX = 64,      /* in a window, and in flight; a larger commit saves few page writes */
-    COMMIT_MS_SLOW = 1000, /* the window doubles below this, and halves above; the longest rest */
+    COMMIT_MS_SLOW = 1000, /* the window doubles below this, and halves above */
     /* A voter that takes longer is not awaited again until it has committed that checkpoint. */
     COMMIT_MS_MAX = 5000,
     COMMANDS_PER_ROW = 8, /* any load earns this share, because it also slows the checkpoints */
@@ -120,6 +121,8 @@ static bool followers_have_committed(const struct vxc_replica *replica)
 
 static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
 {
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_RECLAIM_PAUSE_TIMES,
+                                                .pause_max = VXC_RECLAIM_PAUSE_MS_MAX};
     struct vxc_replica_reclaim *e = &replica->reclaim;
     const uint64_t took_ms = now_ms - e->checkpoint_ms;
 
@@ -137,7 +140,7 @@ static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
     e->window_batches = took_ms <= COMMIT_MS_SLOW ? vxc_min_u64(2 * e->window_batches, BATCHES_MAX)
                                                   : (e->window_batches + 1) / 2;
     e->checkpoint_index = 0;
-    e->refill_ms = now_ms + vxc_min_u64(took_ms, COMMIT_MS_SLOW);
+    e->refill_ms = now_ms + vxc_duty_cycle_pause(&cycle, took_ms);
 }
 
 /* The index of the entry that will contain the command; 0 if it was rejected. */

@@ -5,6 +5,7 @@
  * process is the node's alone, watches the process. Near the limit it halves the cache and
  * returns free pages to the system, and it lets the cache grow back while there is room. */
 #include "base/memory.h"
+#include "base/duty_cycle.h"
 #include "base/machine.h"
 #include "base/memory_limit.h"
 #include "base/order.h"
@@ -17,8 +18,7 @@ enum {
     LOOK_MS = 5,         /* between two measurements, each of about 10 µs */
     SHRINK_PERCENT = 90, /* of the limit; the rest is for what arrives until the cache has shrunk */
     GROW_PERCENT = 85,
-    GROW_STEPS = 256,     /* measurements in which an empty cache regains its size */
-    TRIM_PAUSE_TIMES = 4, /* its own duration, so that trimming takes a fifth of the time at most */
+    GROW_STEPS = 256, /* measurements in which an empty cache regains its size */
 };
 
 enum {
@@ -63,8 +63,12 @@ void vxc_node_share_memory(struct vxc_node *n)
 
 static void trim(struct vxc_node *n, uint64_t now_ms)
 {
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_TRIM_PAUSE_TIMES};
+    uint64_t end_ms;
+
     vxc_memory_trim();
-    n->memory.trim_ms = now_ms + (vxc_clock_ms(n->clock) - now_ms) * (1 + TRIM_PAUSE_TIMES);
+    end_ms = vxc_clock_ms(n->clock);
+    n->memory.trim_ms = end_ms + vxc_duty_cycle_pause(&cycle, end_ms - now_ms);
 }
 
 static void shrink_cache(struct vxc_node *n)

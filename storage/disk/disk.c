@@ -1,5 +1,6 @@
 #include "storage/disk/disk.h"
 
+#include "base/duty_cycle.h"
 #include "base/error.h"
 #include "base/fork.h"
 #include "base/limits.h"
@@ -31,7 +32,6 @@ enum {
         256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
     TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* written at once, they delay the log only briefly */
-    RELEASE_PAUSE_NS_MAX = 100000000,    /* a stopping node waits for it */
     RELEASE_BYTES = 8 * VXC_MIB,         /* are discarded in a few milliseconds */
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
@@ -176,6 +176,8 @@ static uint64_t monotonic_ns(void)
 
 void vxc_disk_release(int fd, const atomic_bool *is_paced)
 {
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_DISK_RELEASE_PAUSE_TIMES,
+                                                .pause_max = VXC_DISK_RELEASE_PAUSE_NS_MAX};
     struct stat status;
     off_t size = fstat(fd, &status) == 0 && status.st_nlink == 0 ? status.st_size : 0;
 
@@ -186,7 +188,7 @@ void vxc_disk_release(int fd, const atomic_bool *is_paced)
             break;
         }
         if (is_paced != NULL && atomic_load(is_paced)) {
-            const uint64_t ns = vxc_min_u64(3 * (monotonic_ns() - begun_ns), RELEASE_PAUSE_NS_MAX);
+            const uint64_t ns = vxc_duty_cycle_pause(&cycle, monotonic_ns() - begun_ns);
 
             (void)nanosleep(&(struct timespec){.tv_nsec = (long)ns}, NULL); /* may be shorter */
         }

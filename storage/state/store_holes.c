@@ -10,16 +10,13 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/duty_cycle.h"
 #include "base/order.h"
 #include "storage/state/lmdb/pages.h"
 
 enum {
     HOLES_IGNORED = 8192,    /* pages; to pass so many costs about as much as to write the value */
     COPY_BYTES_PER_STEP = 4, /* that a compaction copies in the time of one step of a search */
-    /* Some loads make new holes at once. So after a compaction, or an attempt, the next one
-     * waits: */
-    PAUSE_MS_MIN = 60 * 1000,
-    PAUSE_TIMES = 50, /* its duration */
 };
 
 static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)
@@ -90,6 +87,8 @@ static bool meets_holes(struct vxc_store *store, const struct vxc_store_job *job
 
 void vxc_store_close_holes(struct vxc_store *store)
 {
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_HOLES_PAUSE_TIMES,
+                                                .pause_min = VXC_HOLES_PAUSE_MS_MIN};
     struct vxc_store_holes *holes = &store->writer.holes;
     const uint64_t begun_ms = vxc_clock_now_ms();
     uint64_t pause_ms;
@@ -107,6 +106,6 @@ void vxc_store_close_holes(struct vxc_store *store)
         return;
     }
     vxc_store_compact_first(store);
-    pause_ms = vxc_max_u64(PAUSE_MS_MIN, (vxc_clock_now_ms() - begun_ms) * PAUSE_TIMES);
+    pause_ms = vxc_duty_cycle_pause(&cycle, vxc_clock_now_ms() - begun_ms);
     *holes = (struct vxc_store_holes){.from_ms = vxc_clock_now_ms() + pause_ms};
 }

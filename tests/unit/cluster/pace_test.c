@@ -1,6 +1,7 @@
 /* When a snapshot pauses for clients. */
 #include "cluster/pace.h"
 
+#include "base/limits.h"
 #include "storage/disk/disk.h"
 
 #include <setjmp.h>
