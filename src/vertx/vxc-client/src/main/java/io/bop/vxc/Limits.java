@@ -90,6 +90,11 @@ public final class Limits {
     public static final int RECONNECT_MS_MIN = 20;
     public static final int RECONNECT_MS_MAX = 1000;
     /**
+     * The factor by which failures can extend the timeout of a connection attempt, and {@link #LOCAL_RETURN_MS}: enough
+     * for a slow link, while a dead endpoint delays the others only for a bounded time.
+     */
+    public static final int TIMEOUT_GROWTH_MAX = 16;
+    /**
      * Delay before a denied client retries with the same credentials, in milliseconds. It doubles with each denial, and
      * half of it is jitter. The maximum is also the time it takes to notice a correction on the server.
      */

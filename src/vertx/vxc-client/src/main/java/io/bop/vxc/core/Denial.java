@@ -2,6 +2,7 @@ package io.bop.vxc.core;
 
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.impl.ExponentialBackoff;
 import java.util.Random;
 
 /** Why the cluster does not admit this client, since when, and how long the client waits before it tries again. */
@@ -23,9 +24,9 @@ final class Denial {
         if (sinceMs == NEVER) {
             sinceMs = nowMs;
         }
-        int delayMs = Math.min(Limits.DENIED_MS_MIN << Math.min(count, 8), Limits.DENIED_MS_MAX);
+        long delayMs = ExponentialBackoff.delayMs(Limits.DENIED_MS_MIN, Limits.DENIED_MS_MAX, count);
         count++;
-        return delayMs / 2 + random.nextInt(delayMs / 2 + 1);
+        return ExponentialBackoff.jitterMs(delayMs, random);
     }
 
     /** {@code null} unless calls fail at once. */

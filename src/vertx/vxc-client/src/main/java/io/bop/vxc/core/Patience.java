@@ -4,6 +4,7 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Core.Phase;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 
@@ -159,7 +160,7 @@ final class Patience {
         if (phase == Phase.HELLO && helloMs != NEVER) {
             return Math.min(helloMs, aloneMs);
         }
-        long othersMs = (long) Limits.SILENCE_MS << Math.min(silentCount, 4);
+        long othersMs = ExponentialBackoff.delayMs(Limits.SILENCE_MS, Limits.SILENCE_MS_ALONE, silentCount);
         if (!others) {
             return isImpatient() ? Math.min(2 * othersMs, aloneMs) : aloneMs;
         }

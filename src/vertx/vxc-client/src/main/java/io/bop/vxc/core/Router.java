@@ -3,6 +3,7 @@ package io.bop.vxc.core;
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.impl.ExponentialBackoff;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -127,13 +128,17 @@ public final class Router implements ClusterCheck {
     /** Returns how long such a client stays at the current endpoint; {@code Long.MAX_VALUE} at the local one. */
     public long returnMs() {
         Place local = places.get(0);
-        return at == local ? Long.MAX_VALUE : (long) Limits.LOCAL_RETURN_MS << Math.min(local.failures, 4);
+        return at == local ? Long.MAX_VALUE : grownMs(Limits.LOCAL_RETURN_MS, local.failures);
+    }
+
+    private static long grownMs(long firstMs, int failures) {
+        return ExponentialBackoff.delayMs(firstMs, Limits.TIMEOUT_GROWTH_MAX * firstMs, failures);
     }
 
     /** Returns the delay before a probe repeats its hello, in milliseconds. */
     public long probeDelayMs(long nowMs) {
         boolean eager = searchBeganMs == NEVER || nowMs - searchBeganMs < Limits.SEARCH_EAGER_MS;
-        return chance(Limits.PROBE_INTERVAL_MS / 2, Limits.PROBE_INTERVAL_MS) * (eager ? 1 : 2);
+        return ExponentialBackoff.jitterMs(Limits.PROBE_INTERVAL_MS, random) * (eager ? 1 : 2);
     }
 
     /** Returns when to connect to the current endpoint. */
@@ -179,7 +184,7 @@ public final class Router implements ClusterCheck {
 
     /** Doubles with each failure. A detour starts at {@code detourMs}, or doubles once if the client needs it. */
     private long timeoutMs(long firstMs, long detourMs) {
-        long ms = firstMs << Math.min(isProxy(at.endpoint) ? at.timeouts : at.failures, 4);
+        long ms = grownMs(firstMs, isProxy(at.endpoint) ? at.timeouts : at.failures);
         return isDetour() ? Math.min(ms, detours.timeoutMs(needsRedirect() ? 2 * firstMs : detourMs)) : ms;
     }
 
@@ -453,7 +458,7 @@ public final class Router implements ClusterCheck {
 
     /** It could not be reached, broke, or (silent) gave no answer in time. */
     void failed(long nowMs, boolean silent) {
-        long delayMs = Math.min((long) Limits.RECONNECT_MS_MIN << Math.min(at.failures, 6), Limits.RECONNECT_MS_MAX);
+        long delayMs = ExponentialBackoff.delayMs(Limits.RECONNECT_MS_MIN, Limits.RECONNECT_MS_MAX, at.failures);
         boolean shortened = isDetour() && !needsRedirect();
         if (silent && hasOthers() && !shortened) { // the next attempt costs time again: the others come first
             delayMs = Limits.RECONNECT_MS_MAX;
@@ -463,7 +468,7 @@ public final class Router implements ClusterCheck {
         at.failures++;
         at.timeouts += silent ? 1 : 0;
         at.turn = nextTurn();
-        at.dueMs = nowMs + chance(delayMs / 2, delayMs);
+        at.dueMs = nowMs + ExponentialBackoff.jitterMs(delayMs, random);
         Endpoint follower = at.queued ? redirect.followerOf(at.endpoint) : null;
         choose(nowMs);
         moveTo(follower);

@@ -3,6 +3,7 @@ package io.bop.vxc.core;
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Pending.State;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import java.util.Random;
@@ -32,7 +33,6 @@ final class SendQueue {
     }
 
     private static final long NONE = Long.MAX_VALUE;
-    private static final int DOUBLINGS_MAX = 6; // of the backoff: more would exceed its maximum
 
     private final PendingList pending;
     private final SendWindow window;
@@ -155,9 +155,9 @@ final class SendQueue {
             discardsReads |= !p.wasQueued; // a queued acquire has taken effect
         }
         if (retryMs == NONE) {
-            int delayMs = Math.min(Limits.BUSY_RETRY_MS_MIN << p.backoffs, Limits.BUSY_RETRY_MS_MAX);
-            p.backoffs = Math.min(p.backoffs + 1, DOUBLINGS_MAX);
-            retryMs = nowMs + delayMs / 2 + random.nextInt(delayMs / 2 + 1);
+            long delayMs = ExponentialBackoff.delayMs(Limits.BUSY_RETRY_MS_MIN, Limits.BUSY_RETRY_MS_MAX, p.backoffs);
+            p.backoffs++;
+            retryMs = nowMs + ExponentialBackoff.jitterMs(delayMs, random);
         }
     }
 

@@ -7,6 +7,7 @@ import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.core.Probe;
 import io.bop.vxc.core.Router;
+import io.bop.vxc.impl.ExponentialBackoff;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -92,8 +93,8 @@ final class Probes {
                 throw new IOException("cannot resolve the host name " + endpoint.host);
             }
             revision = credentials.revision();
-            int doublings = Math.min(router.isProxy(endpoint) ? timeouts : failures, 4);
-            long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << doublings, Limits.GREET_MS_MAX);
+            int doublings = router.isProxy(endpoint) ? timeouts : failures;
+            long timeoutMs = ExponentialBackoff.delayMs(Limits.PROBE_TIMEOUT_MS, Limits.GREET_MS_MAX, doublings);
             tlsDueMs = nowMs + timeoutMs;
             dueMs = nowMs + Math.min(timeoutMs, Math.min(Limits.CONNECT_MS_ALONE, core.attemptCapMs()));
             InetSocketAddress address = new InetSocketAddress(found[failures % found.length], endpoint.port);
@@ -140,7 +141,7 @@ final class Probes {
             probe = null;
             answered = false;
             waiting = false;
-            dueMs = nowMs + Math.min((long) Limits.PROBE_INTERVAL_MS << Math.min(failures, 4), Limits.RECONNECT_MS_MAX);
+            dueMs = nowMs + ExponentialBackoff.delayMs(Limits.PROBE_INTERVAL_MS, Limits.RECONNECT_MS_MAX, failures);
             failures = (failures + 1) & Integer.MAX_VALUE;
             return released;
         }

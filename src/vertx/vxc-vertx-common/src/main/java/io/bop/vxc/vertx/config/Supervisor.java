@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.config;
 
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Threads;
 import java.io.IOException;
@@ -402,7 +403,7 @@ final class Supervisor {
         }
         log.warn("restarting vxcd in " + pauseMs + " ms: " + cause.getMessage());
         nextLaunchMs = nowMs() + pauseMs;
-        pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+        pauseMs = ExponentialBackoff.nextMs(pauseMs, PAUSE_MS_MAX);
     }
 
     private void leave(Ownership share) throws IOException {

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.impl.ExponentialBackoff;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -19,7 +20,7 @@ public final class Backoff {
     public synchronized long after(Throwable failure) {
         boolean refused = Stages.isDeniedOrLimited(failure);
         long ms = refused ? delayMs : DELAY_MS_MIN;
-        delayMs = refused ? Math.min(2 * delayMs, DELAY_MS_MAX) : DELAY_MS_MIN;
+        delayMs = refused ? ExponentialBackoff.nextMs(delayMs, DELAY_MS_MAX) : DELAY_MS_MIN;
         return jittered(ms);
     }
 

@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.node;
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcLock;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VertxException;
@@ -177,7 +178,7 @@ public final class Candidate {
                     failure);
         }
         stopped(term, pauseMs);
-        pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+        pauseMs = ExponentialBackoff.nextMs(pauseMs, PAUSE_MS_MAX);
     }
 
     /** Completes when the verticle is gone, even if another undeployment has preempted this one. */

@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.NodeView;
 import io.bop.vxc.VxcError;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.VertxException;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +50,7 @@ final class EphemeralStart {
             } else {
                 waiting.accept(reason(failure));
                 Threads.after(retryMs, () -> dispatcher.execute(() -> Stages.into(result, run(start))));
-                retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+                retryMs = ExponentialBackoff.nextMs(retryMs, RETRY_MS_MAX);
             }
         });
         return result;

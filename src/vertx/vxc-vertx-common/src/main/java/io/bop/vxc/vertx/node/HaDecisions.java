@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.bop.vxc.vertx.node.HaEntry.Verticle;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -430,7 +431,7 @@ final class HaDecisions {
     private void retryLater(Copy copy) {
         copy.state = State.FAILED;
         actions.retry(copy.verticle, copy.retryMs, () -> stopped(copy));
-        copy.retryMs = Math.min(2 * copy.retryMs, RETRY_MS_MAX);
+        copy.retryMs = ExponentialBackoff.nextMs(copy.retryMs, RETRY_MS_MAX);
     }
 
     private List<Copy> select(Predicate<Copy> condition) {

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.vertx.core.spi.cluster.NodeListener;
 import java.util.Collections;
 import java.util.HashMap;
@@ -208,7 +209,7 @@ final class HaFailover implements NodeListener {
         }
         sessions.dispatchAfter(delayMs, () -> {
             if (isLatest(check)) {
-                check(Math.min(2 * delayMs, CHECK_MS_MAX));
+                check(ExponentialBackoff.nextMs(delayMs, CHECK_MS_MAX));
             }
         });
     }

@@ -6,6 +6,7 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcRegistrations;
 import io.bop.vxc.core.Ordering;
+import io.bop.vxc.impl.ExponentialBackoff;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -203,7 +204,7 @@ final class OwnRegistrations {
                 key -> uncertain.remove(key) ? write(key) : CompletableFuture.completedFuture(null)),
                 (done, failure) -> {
                     boolean refused = failure != null && !Stages.isUnavailable(failure);
-                    retryMs = refused ? Math.min(2 * retryMs, RETRY_MS_MAX) : RETRY_MS_MIN;
+                    retryMs = refused ? ExponentialBackoff.nextMs(retryMs, RETRY_MS_MAX) : RETRY_MS_MIN;
                     retrying = false;
                     retryLater();
                 });
