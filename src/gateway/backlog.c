@@ -32,7 +32,8 @@ void vxc_backlog_charge(struct vxc_caller *caller)
         LIST_INSERT_HEAD(&g->backlog.producers, caller, of_producers);
     }
     caller->produced_bytes += bytes;
-    vxc_caller_update_pause(caller);
+    vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG,
+                         caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES);
 }
 
 void vxc_backlog_forget(struct vxc_caller *caller)
@@ -40,16 +41,14 @@ void vxc_backlog_forget(struct vxc_caller *caller)
     if (caller->produced_bytes > 0) {
         LIST_REMOVE(caller, of_producers);
         caller->produced_bytes = 0;
+        vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG, false);
     }
 }
 
 void vxc_backlog_release(struct vxc_gateway *g)
 {
     while (!LIST_EMPTY(&g->backlog.producers)) {
-        struct vxc_caller *caller = LIST_FIRST(&g->backlog.producers);
-
-        vxc_backlog_forget(caller);
-        vxc_caller_update_pause(caller);
+        vxc_backlog_forget(LIST_FIRST(&g->backlog.producers));
     }
     g->backlog.looked_ms = 0;
 }

@@ -46,32 +46,35 @@ static bool is_over(const struct vxc_caller *caller)
            caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX || is_crowded(caller);
 }
 
-/* Not while blocked, and with hysteresis around the in-flight bounds. */
 void vxc_caller_update_pause(struct vxc_caller *caller)
 {
-    bool over = is_over(caller);
-    bool under = caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
-                 caller->bytes <= VXC_CONN_INFLIGHT_BYTES_MAX / 2;
-
     if (caller->conn == NULL) {
         return;
     }
-    caller->throttled = over || (caller->throttled && !under);
-    if (caller->throttled || caller->blocked || caller->leaving || vxc_delivery_is_full(caller) ||
-        (caller->lease != NULL && caller->lease->expiring &&
-         !VXC_PLANTED(lease_answered_while_expiring)) ||
-        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES || caller->share.waiting_size != 0 ||
-        caller->cold.is_paused) {
+    /* Hysteresis: a connection that has reached a limit stays paused down to half of it. */
+    if (is_over(caller)) {
+        caller->pause_reasons |= VXC_PAUSE_IN_FLIGHT;
+    } else if (caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
+               caller->bytes <= VXC_CONN_INFLIGHT_BYTES_MAX / 2) {
+        caller->pause_reasons &= ~(unsigned)VXC_PAUSE_IN_FLIGHT;
+    }
+    if (caller->pause_reasons != 0) {
         vxc_conn_pause(caller->conn);
     } else {
         vxc_conn_resume(caller->conn);
     }
 }
 
+void vxc_caller_set_pause(struct vxc_caller *caller, enum vxc_pause_reason reason, bool is_set)
+{
+    caller->pause_reasons =
+        is_set ? caller->pause_reasons | reason : caller->pause_reasons & ~(unsigned)reason;
+    vxc_caller_update_pause(caller);
+}
+
 void vxc_caller_block(struct vxc_caller *caller)
 {
-    caller->blocked = true;
-    vxc_caller_update_pause(caller);
+    vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED, true);
 }
 
 /* ---- requests ---- */
@@ -348,7 +351,8 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
             caller->cold.is_prefetched = false;
             return true;
         }
-        vxc_conn_put_back(caller->conn);
+        caller->pause_reasons |= VXC_PAUSE_WRITE_QUEUE;
+        vxc_conn_put_back(caller->conn); /* also pauses */
         return false;
     }
     vxc_conn_put_back(caller->conn);
@@ -483,8 +487,9 @@ static void begin(struct vxc_pending *r)
  * primary, or says hello again. */
 static void leave_when_idle(struct vxc_caller *caller)
 {
-    if (caller->leaving && (caller->head == NULL || is_dropped(caller, caller->head)) &&
-        caller->conn != NULL && !vxc_delivery_is_behind(caller)) {
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) &&
+        (caller->head == NULL || is_dropped(caller, caller->head)) && caller->conn != NULL &&
+        !vxc_delivery_is_behind(caller)) {
         vxc_conn_cut(caller->conn, caller->leave_code, caller->leave_reason, true);
     }
 }
@@ -499,16 +504,16 @@ void vxc_caller_leave(struct vxc_caller *caller)
 void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason)
 {
     vxc_caller_announce_close(caller);
-    caller->leaving = true;
     caller->leave_code = code;
     caller->leave_reason = reason;
-    vxc_caller_update_pause(caller);
+    vxc_caller_set_pause(caller, VXC_PAUSE_LEAVING, true);
     leave_when_idle(caller);
 }
 
 uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
 {
-    return caller->leaving && caller->is_detached && !VXC_PLANTED(reply_skips_events)
+    return vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) && caller->is_detached &&
+                   !VXC_PLANTED(reply_skips_events)
                ? vxc_min_u64(index, caller->detached_index)
                : index;
 }
@@ -571,9 +576,10 @@ void vxc_caller_drain(struct vxc_caller *caller)
         }
         step_on(caller, &outlook);
     }
-    if (caller->blocked || caller->throttled) {
-        caller->blocked = caller->blocked && caller->head != NULL;
-        vxc_caller_update_pause(caller);
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED | VXC_PAUSE_IN_FLIGHT)) {
+        vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED,
+                             vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED) &&
+                                 caller->head != NULL);
     }
     leave_when_idle(caller);
 }
@@ -714,6 +720,7 @@ void vxc_caller_close(struct vxc_caller *caller)
 {
     struct vxc_pending *r = caller->head;
 
+    caller->conn = NULL; /* first, so that clearing a pause reason does not resume it */
     stop_deferring(caller);
     stop_awaiting(caller);
     vxc_delivery_free(caller);
@@ -722,7 +729,6 @@ void vxc_caller_close(struct vxc_caller *caller)
     vxc_fairness_forget(caller);
     vxc_cold_forget(caller);
     vxc_topology_unsubscribe(caller);
-    caller->conn = NULL;
     caller->head = caller->tail = NULL;
     while (r != NULL) {
         struct vxc_pending *next = r->next;

@@ -7,10 +7,9 @@ enum { RECENT_STALLS = 256 }; /* several bursts of a disk with 500 IOPS */
 
 static void enqueue(struct vxc_caller *caller)
 {
-    if (!caller->cold.is_paused && caller->conn != NULL) {
-        caller->cold.is_paused = true;
+    if (!vxc_caller_is_paused(caller, VXC_PAUSE_COLD) && caller->conn != NULL) {
         TAILQ_INSERT_TAIL(&caller->gateway->cold.paused, caller, cold.of_paused);
-        vxc_caller_update_pause(caller);
+        vxc_caller_set_pause(caller, VXC_PAUSE_COLD, true);
     }
 }
 
@@ -54,12 +53,13 @@ bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *comm
     return is_complete;
 }
 
+/* Leaves the connection paused, because its waiting requests may put it back into the queue. */
 static void dequeue(struct vxc_caller *caller)
 {
-    if (caller->cold.is_paused) {
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_COLD)) {
         TAILQ_REMOVE(&caller->gateway->cold.paused, caller, cold.of_paused);
     }
-    caller->cold.is_paused = false;
+    caller->pause_reasons &= ~(unsigned)VXC_PAUSE_COLD;
     caller->cold.stalled_us = 0;
 }
 

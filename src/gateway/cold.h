@@ -18,10 +18,9 @@ struct vxc_gateway;
 
 struct vxc_cold_share {
     uint64_t stalled_us; /* since it was last resumed */
-    bool is_paused;
-    bool is_prefetched; /* the write that was put back */
+    bool is_prefetched;  /* the write that was put back */
     struct vxc_prefetch read, write;
-    TAILQ_ENTRY(vxc_caller) of_paused;
+    TAILQ_ENTRY(vxc_caller) of_paused; /* valid with VXC_PAUSE_COLD */
 };
 
 struct vxc_cold {

@@ -60,6 +60,8 @@ void vxc_delivery_free(struct vxc_caller *caller)
         vxc_subscriber_free(o->subscriber);
         vxc_buffer_free(&o->replies);
         *o = (struct vxc_outbound){0};
+        /* A connection that loses replies is being closed, so it is not resumed. */
+        caller->pause_reasons &= ~(unsigned)VXC_PAUSE_REPLIES;
     }
 }
 
@@ -131,7 +133,7 @@ static void queue(struct vxc_caller *caller, struct vxc_slice frames, bool is_jo
     vxc_store_u32(head + GROUP_SIZE, vxc_load_u32(head + GROUP_SIZE) + (uint32_t)frames.size);
     (void)vxc_buffer_append(&o->replies, frames.data, frames.size); /* reserved above */
     if (vxc_delivery_is_full(caller)) {
-        vxc_caller_update_pause(caller);
+        vxc_caller_set_pause(caller, VXC_PAUSE_REPLIES, true);
     }
 }
 
@@ -245,7 +247,6 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
 static void visit(struct vxc_caller *caller, uint64_t work_max)
 {
     struct vxc_outbound *o = &caller->outbound;
-    const bool was_full = vxc_delivery_is_full(caller);
     enum vxc_feed_status status;
 
     if (o->awaits_room || vxc_conn_out(caller->conn) == NULL) {
@@ -268,9 +269,9 @@ static void visit(struct vxc_caller *caller, uint64_t work_max)
     } else if (!o->awaits_room) {
         vxc_subscriber_set_ready(o->subscriber, false);
     }
-    if (was_full) {
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_REPLIES)) {
         vxc_subscriber_set_ready(o->subscriber, false); /* for its deferred reads */
-        vxc_caller_update_pause(caller);
+        vxc_caller_set_pause(caller, VXC_PAUSE_REPLIES, vxc_delivery_is_full(caller));
     }
 }
 

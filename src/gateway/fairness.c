@@ -115,6 +115,7 @@ void vxc_fairness_forget(struct vxc_caller *caller)
         caller->share.waiting_size = 0;
         TAILQ_REMOVE(&f->paused, caller, share.of_paused);
         f->paused_count--;
+        vxc_caller_set_pause(caller, VXC_PAUSE_WRITE_QUEUE, false);
     }
 }
 
@@ -135,7 +136,6 @@ static void resume_priority(struct vxc_gateway *g, enum vxc_write_priority prior
             f->credits += c->share.credit;
             subtract(&space, c->share.credit);
             vxc_fairness_forget(c);
-            vxc_caller_update_pause(c);
         }
     }
 }

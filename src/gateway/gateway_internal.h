@@ -199,6 +199,18 @@ struct vxc_levels {
     uint8_t may_some; /* with objects whose names begin so: then the grants are looked at */
 };
 
+/* The reasons to stop reading requests from a connection. It is paused while any of them is set. */
+enum vxc_pause_reason {
+    VXC_PAUSE_IN_FLIGHT = 1 << 0,   /* it has too many unanswered requests, or too many bytes */
+    VXC_PAUSE_BLOCKED = 1 << 1,     /* its next request must wait until its FIFO is empty */
+    VXC_PAUSE_LEAVING = 1 << 2,     /* it is closed once its replies are sent; never cleared */
+    VXC_PAUSE_REPLIES = 1 << 3,     /* too many replies are queued behind events (delivery.c) */
+    VXC_PAUSE_EXPIRING = 1 << 4,    /* the expiry of its session is proposed (lease.c) */
+    VXC_PAUSE_BACKLOG = 1 << 5,     /* it produces events faster than they are read (backlog.c) */
+    VXC_PAUSE_WRITE_QUEUE = 1 << 6, /* its next write does not fit the write queue (fairness.h) */
+    VXC_PAUSE_COLD = 1 << 7,        /* it waits for its turn to read from the disk (cold.h) */
+};
+
 struct vxc_caller {
     struct vxc_gateway *gateway;
     struct vxc_conn *conn; /* NULL once closed; the caller lives on until its proposals are back */
@@ -243,17 +255,15 @@ struct vxc_caller {
     uint64_t produced_bytes; /* of events that it caused while the backlog was over its budget */
     LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
-    bool blocked;                        /* no frames are taken until the FIFO is empty */
-    bool throttled;
-    bool greeted;             /* its first frame has come */
-    bool has_announced;       /* a resume */
-    bool is_dated;            /* its serial is final */
-    bool lacks_cluster_id;    /* its last hello reply had none */
-    bool awaits_restart;      /* a sequenced write was refused (order.c) */
-    bool operates;            /* a guest that says that it is an operator */
+    unsigned pause_reasons;              /* a set of enum vxc_pause_reason */
+    bool greeted;                        /* its first frame has come */
+    bool has_announced;                  /* a resume */
+    bool is_dated;                       /* its serial is final */
+    bool lacks_cluster_id;               /* its last hello reply had none */
+    bool awaits_restart;                 /* a sequenced write was refused (order.c) */
+    bool operates;                       /* a guest that says that it is an operator */
     uint8_t round_spacing_ms; /* not 0 if its last frame was the ping of an idle session */
     bool awaits_round;        /* a read waits for its round, or for a paused entry */
-    bool leaving;             /* cut once nothing is owed … */
     bool waives_grace;     /* its close starts no grace period, as its client has been promised */
     bool is_admin;         /* by its certificate */
     bool has_token;        /* the token of its hello decides who it is */
@@ -264,7 +274,7 @@ struct vxc_caller {
     bool may_be_probe;     /* its anonymous hello was denied, but is not audited yet */
     bool has_dumped;       /* and the audit log says so */
     bool has_listed_users; /* the same */
-    int leave_code;        /* … with this code … */
+    int leave_code;        /* with VXC_PAUSE_LEAVING: the code of the close … */
     const char *leave_reason; /* … and reason, which is static */
     bool is_detached;         /* it no longer gets the events of its session … */
     uint64_t detached_index;  /* … after this index */
@@ -399,7 +409,15 @@ void vxc_pending_returned(struct vxc_pending *request, const struct vxc_result *
 void vxc_caller_drain(struct vxc_caller *caller);
 /* Goes on with a caller whose read waited for a round. */
 void vxc_caller_resume(struct vxc_caller *caller);
-/* Reads the socket or not, after one of the reasons has changed. */
+/* True if any of these pause reasons is set. */
+static inline bool vxc_caller_is_paused(const struct vxc_caller *caller, unsigned reasons)
+{
+    return (caller->pause_reasons & reasons) != 0;
+}
+/* Sets or clears a pause reason, and then calls vxc_caller_update_pause(). */
+void vxc_caller_set_pause(struct vxc_caller *caller, enum vxc_pause_reason reason, bool is_set);
+/* Reevaluates VXC_PAUSE_IN_FLIGHT, which also depends on the load of other connections, and pauses
+ * or resumes the connection according to its reasons. */
 void vxc_caller_update_pause(struct vxc_caller *caller);
 /* Takes no frames of the caller until its FIFO is empty. */
 void vxc_caller_block(struct vxc_caller *caller);

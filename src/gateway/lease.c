@@ -82,6 +82,9 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
         lease->is_inherited = false;
         caller->gateway->resumed_ms = lease->heard_ms;
     }
+    if (lease->expiring) {
+        vxc_caller_set_pause(caller, VXC_PAUSE_EXPIRING, true);
+    }
     caller->is_detached = false;
     vxc_renewal_track(caller);
     if (!lease->legacy) {
@@ -117,7 +120,7 @@ void vxc_lease_detach(struct vxc_caller *caller)
     caller->is_detached = !lease->legacy;
     caller->detached_index = vxc_gateway_applied_index(caller->gateway);
     if (lease->expiring) {
-        vxc_caller_update_pause(caller);
+        vxc_caller_set_pause(caller, VXC_PAUSE_EXPIRING, false);
     }
 }
 
@@ -155,7 +158,7 @@ static void note_stall(struct vxc_lease *lease, uint64_t now_ms)
         return;
     }
     if ((c->head != NULL && c->head->arrived_us / 1000 + patience_ms < now_ms) ||
-        (c->blocked && lease->heard_ms + patience_ms < now_ms) ||
+        (vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED) && lease->heard_ms + patience_ms < now_ms) ||
         lease->heard_ms + lease->timeout_ms * 2ull / 5 < now_ms ||
         loop_gap_ms(c->gateway, now_ms) != 0) {
         lease->stalled_ms = now_ms;
@@ -295,7 +298,8 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
 {
     lease->expiring = expiring;
     for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
-        vxc_caller_update_pause(c);
+        vxc_caller_set_pause(c, VXC_PAUSE_EXPIRING,
+                             expiring && !VXC_PLANTED(lease_answered_while_expiring));
     }
 }
 

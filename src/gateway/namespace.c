@@ -43,7 +43,7 @@ void vxc_namespaces_review(struct vxc_gateway *g)
     g->namespaces_removed = vxc_fsm_namespaces_removed(g->options.fsm);
     for (struct vxc_caller *c = LIST_FIRST(&g->callers); c != NULL; c = next) {
         next = LIST_NEXT(c, of_gateway);
-        if (c->namespace_id != VXC_NAMESPACE_NONE && !c->leaving &&
+        if (c->namespace_id != VXC_NAMESPACE_NONE && !vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) &&
             !vxc_fsm_namespace_name(g->options.fsm, c->namespace_id, &name)) {
             vxc_caller_leave_because(c, VXC_ENOTFOUND, "the namespace was removed; reconnect");
         }

@@ -168,7 +168,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     if (caller->proposed > 0) {
         return true;
     }
-    if (caller->cold.is_paused || vxc_cold_turn_is_full(&g->cold)) {
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_COLD) || vxc_cold_turn_is_full(&g->cold)) {
         vxc_cold_yield(caller);
         return false;
     }

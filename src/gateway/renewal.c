@@ -154,7 +154,8 @@ void vxc_gateway_announce_stop(struct vxc_gateway *g)
 /* A client that waits for a hello or a resume must not be kept waiting: its lease is running. */
 static bool may_renew(const struct vxc_caller *c)
 {
-    if (!takes_renewals(c) || c->leaving || c->is_outdated || c->refusal != NULL) {
+    if (!takes_renewals(c) || vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) || c->is_outdated ||
+        c->refusal != NULL) {
         return false;
     }
     if (c->lease != NULL) {
