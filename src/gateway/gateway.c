@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/planted.h"
 #include "fsm/format.h"
 #include "fsm/user.h"
 #include "gateway/gateway_internal.h"
@@ -562,10 +563,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = data;
 
-    if (r->session != 0) {
-        vxc_lease_on_result(g, r, result);
-    }
     if (caller == NULL) {
+        vxc_lease_on_result(g, r, result);
         vxc_free(r);
         return;
     }
@@ -584,6 +583,11 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     }
     if (vxc_is_user_change(r->kind)) {
         vxc_user_change_returned(r);
+    }
+    /* A change of the caller's own user has just detached its session, which now awaits `r`. */
+    if (r->session != 0 &&
+        !(VXC_PLANTED(own_user_change_unsettled) && vxc_is_user_change(r->kind))) {
+        vxc_lease_on_result(g, r, result);
     }
     vxc_pending_returned(r, result,
                          r->kind < VXC_KIND_ERROR_REPLY ? vxc_legacy_result : vxc_session_result);

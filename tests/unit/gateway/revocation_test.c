@@ -419,6 +419,28 @@ static void another_identity_does_not_inherit_a_watch(void **state)
     client_close(&admin);
 }
 
+static void a_change_of_the_own_user_leaves_no_write_in_flight(void **state)
+{
+    const struct granted reduced = {VXC_LEVEL_READ, "shop", ""};
+    struct world *w = *state;
+    struct client c, other;
+    struct session s;
+
+    SET_USER(w, "shop", {VXC_LEVEL_OPERATOR, "*", ""});
+    SET_USER(w, "other", {VXC_LEVEL_READ, "shop", ""});
+    enter(w, &c, "shop", TOKEN);
+    s = open_session(&c);
+    (void)ask_user(&c, "shop", &reduced, 1, SECRET);
+    world_commit(w);
+    assert_null(c.conn);
+
+    /* Another user can resume the session only if no write of the previous one is in flight. */
+    enter(w, &other, "shop", "other." SECRET);
+    expect_resumed(&other, send_resume(&other, &s), 0, false);
+    client_close(&c);
+    client_close(&other);
+}
+
 static void only_its_owner_gets_the_history_of_a_session(void **state)
 {
     struct world *w = *state;
@@ -650,6 +672,7 @@ int main(void)
         TEST(a_change_that_keeps_the_permission_loses_no_event),
         TEST(events_from_a_time_without_permission_are_never_replayed),
         TEST(another_identity_does_not_inherit_a_watch),
+        TEST(a_change_of_the_own_user_leaves_no_write_in_flight),
         TEST(only_its_owner_gets_the_history_of_a_session),
         TEST(a_wider_grant_reveals_no_history_from_before_a_takeover),
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
