@@ -183,4 +183,8 @@ struct vxc_gateway_stats {
 };
 void vxc_gateway_stats(const struct vxc_gateway *gateway, struct vxc_gateway_stats *stats);
 
+/* Aborts unless the gateway is consistent. Call it between turns, never from a hook. It changes
+ * nothing and does no I/O. */
+void vxc_gateway_invariant(const struct vxc_gateway *gateway);
+
 #endif

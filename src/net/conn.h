@@ -142,6 +142,7 @@ bool vxc_conn_is_read(const struct vxc_conn *conn);
  * on_frame. Resuming hands out what waits, from the loop, never from inside the call. */
 void vxc_conn_pause(struct vxc_conn *conn);
 void vxc_conn_resume(struct vxc_conn *conn);
+bool vxc_conn_is_paused(const struct vxc_conn *conn);
 /* From on_frame only: pauses, and hands out the same frame again after resume. */
 void vxc_conn_put_back(struct vxc_conn *conn);
 

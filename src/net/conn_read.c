@@ -300,6 +300,11 @@ void vxc_conn_pause(struct vxc_conn *conn)
     vxc_conn_update_reading(conn);
 }
 
+bool vxc_conn_is_paused(const struct vxc_conn *conn)
+{
+    return conn->paused;
+}
+
 void vxc_conn_put_back(struct vxc_conn *conn)
 {
     conn->is_put_back = true;
@@ -333,11 +338,10 @@ void vxc_conn_enqueue(struct vxc_conn *conn)
 
 void vxc_conn_resume(struct vxc_conn *conn)
 {
-    if (!conn->paused || conn->life == CONN_CLOSING) {
-        return;
+    if (conn->paused && conn->life != CONN_CLOSING) {
+        vxc_conn_enqueue(conn);
     }
     conn->paused = false;
-    vxc_conn_enqueue(conn);
 }
 
 void vxc_conn_run_resumed(struct vxc_listener *l)

@@ -261,7 +261,7 @@ int vxc_node_move_state_aside(struct vxc_node *node, struct vxc_error *err);
 
 /* Makes a transition, which the table in state.c must allow. Driver thread only. */
 void vxc_node_enter(struct vxc_node *node, enum vxc_state state);
-/* Aborts unless the node and its replica are consistent. Call it between turns. */
+/* Aborts unless the node, its replica and its gateway are consistent. Call it between turns. */
 void vxc_node_invariant(const struct vxc_node *node);
 
 /* A turn in any state for which vxc_state_is_starting() holds. */

@@ -41,4 +41,7 @@ void vxc_node_invariant(const struct vxc_node *n)
         .fsm = n->fsm,
         .replica = n->replica,
         .is_vote_bound = n->vote_bound});
+    if (n->gateway != NULL) {
+        vxc_gateway_invariant(n->gateway);
+    }
 }

@@ -25,6 +25,14 @@ enum { TEST_HANG_S = 60, TEST_HANG_MS = TEST_HANG_S * 1000 };
 #define TEST_SWEEP(rounds) (rounds)
 #endif
 
+/* Fixtures skip the invariant functions then, so that the test's own assertions must find it. */
+static inline bool test_has_planted_bug(void)
+{
+    const char *bug = getenv("VXC_PLANTED");
+
+    return bug != NULL && bug[0] != '\0';
+}
+
 static inline time_t test_now_s(void)
 {
     struct timespec now;

@@ -69,6 +69,7 @@ void check_invariants(const struct node *node)
                                                              .fsm = node->fsm,
                                                              .replica = node->replica,
                                                              .is_vote_bound = node->bound});
+        vxc_gateway_invariant(node->gateway);
     }
 }
 

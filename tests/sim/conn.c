@@ -666,6 +666,11 @@ void vxc_conn_pause(struct vxc_conn *conn)
     conn->paused = conn->was_paused = true;
 }
 
+bool vxc_conn_is_paused(const struct vxc_conn *conn)
+{
+    return conn->paused;
+}
+
 void vxc_conn_put_back(struct vxc_conn *conn)
 {
     conn->node->world->counts.held_writes++;

@@ -28,6 +28,8 @@ vxc_test(gateway audit SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/uni
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 vxc_test(gateway resume SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+vxc_test(gateway invariant SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget -Wl,--wrap=vxc_check_failed)
 set(STUBS conn_is_local conn_is_read conn_is_choked conn_is_stalled replica_is_primary replica_status
     replica_note_clients)
 list(TRANSFORM STUBS PREPEND -Wl,--wrap=vxc_)

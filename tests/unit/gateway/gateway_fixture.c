@@ -1,5 +1,7 @@
 #include "gateway_fixture.h"
 
+#include "lib/environment.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -533,6 +535,9 @@ void world_settle(struct world *w)
         vxc_loop_dispatch(w->loop);
         (void)vxc_gateway_end_turn(w->gateway);
         vxc_listener_flush(w->listener);
+        if (!test_has_planted_bug()) {
+            vxc_gateway_invariant(w->gateway);
+        }
     }
 }
 
