@@ -243,4 +243,8 @@ bool vxc_core_take_report(struct vxc_core *core);
 
 unsigned vxc_core_levels(const struct vxc_core *core); /* see levels.h */
 
+/* Aborts unless the core is consistent. Do not call it from a callback. `step` counts the calls, as
+ * for vxc_scan_is_due(). */
+void vxc_core_invariant(const struct vxc_core *core, uint64_t step);
+
 #endif

@@ -73,6 +73,13 @@ void check_invariants(const struct node *node)
     }
 }
 
+void check_client_invariants(const struct client *client)
+{
+    if (!has_other_planted_bug()) {
+        vxc_core_invariant(client->core, 0); /* small enough to be scanned every time */
+    }
+}
+
 void check_elected(struct world *world, uint64_t term, uint64_t id)
 {
     struct check *check = world->check;

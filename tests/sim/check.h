@@ -10,6 +10,8 @@ struct check *check_create(struct world *world);
 
 /* The product's own invariant functions, after every call into a node. */
 void check_invariants(const struct node *node);
+/* The same for a client, after each of its turns. */
+void check_client_invariants(const struct client *client);
 
 /* Election safety. */
 void check_elected(struct world *world, uint64_t term, uint64_t id);

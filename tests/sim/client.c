@@ -337,6 +337,7 @@ void client_turn(struct client *client)
 {
     uint64_t due_ms;
 
+    check_client_invariants(client);
     beliefs_check_locks(client);
     close_needless_parked(client);
     if (vxc_core_state(client->core) > VXC_CORE_HELLO) {

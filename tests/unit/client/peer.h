@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "client/core.h"
+#include "lib/environment.h"
 #include "wire/frame.h"
 #include "wire/message.h"
 
@@ -27,6 +28,7 @@ struct peer {
     size_t notices_count;
     char lost_names[64]; /* of locks, in order, each with a space behind */
     uint64_t lost_token; /* of the last one */
+    uint64_t checks;     /* calls of peer_check() */
 };
 
 static inline void peer_on_notice(void *data, const struct vxc_notice *notice)
@@ -72,6 +74,15 @@ static inline void peer_init(struct peer *p)
     peer_init_with(p, NULL);
 }
 
+/* Scans the core on every call, unless a test has made it large. */
+static inline void peer_check(struct peer *p)
+{
+    p->checks++;
+    if (!test_has_planted_bug()) {
+        vxc_core_invariant(p->core, vxc_core_pending(p->core) <= 64 ? 0 : p->checks);
+    }
+}
+
 static inline void peer_deinit(struct peer *p)
 {
     vxc_core_free(p->core);
@@ -108,6 +119,7 @@ static inline size_t peer_waiting(const struct peer *p)
 static inline bool peer_next(struct peer *p, struct vxc_frame *frame, struct vxc_message *m)
 {
     uint32_t need;
+    peer_check(p);
     peer_take(p, SIZE_MAX);
     if (p->at == p->taken.size) {
         p->at = p->taken.size = 0;
@@ -130,6 +142,7 @@ static inline int peer_send(struct peer *p, const struct vxc_message *m, uint8_t
     assert_int_equal(vxc_message_frame(m, flags, request_id, &bytes), 0);
     rc = vxc_core_input(p->core, vxc_buffer_slice(&bytes), p->now_ms, &err);
     vxc_buffer_free(&bytes);
+    peer_check(p);
     return rc;
 }
 
