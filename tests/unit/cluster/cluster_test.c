@@ -175,6 +175,17 @@ static void end_world(void)
     assert_int_equal(system(command), 0);
 }
 
+/* Each file that includes test_clock.h has its own clock. These control that of the nodes. */
+static void advance_clock(uint64_t ms)
+{
+    test_clock_advance(ms);
+}
+
+static void resume_clock(void)
+{
+    test_clock_resume();
+}
+
 static struct vxc_node_stats stats_of(const struct member *m)
 {
     struct vxc_node_stats stats;
@@ -1187,7 +1198,7 @@ static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
     atomic_store(&silences, 0);
     make_world(SECRET, NODES);
     for (const time_t start_s = test_now_s(); !has_primary(); test_check_hang(start_s)) {
-        test_clock_advance(100); /* shortens the wait for the first election */
+        advance_clock(100); /* shortens the wait for the first election */
         (void)poll(NULL, 0, 10);
     }
     node = (uint64_t)primary() + 1;
@@ -1225,7 +1236,7 @@ static void options_that_contradict_the_data_are_refused(void **state)
     (void)state;
     make_world(NULL, NODES);
     until(is_calm); /* before a cluster is founded, the list may still be corrected */
-    test_clock_resume();
+    resume_clock();
     vxc_node_free(m->node);
 
     (void)snprintf(other, sizeof other, "1=127.0.0.1:%u,2=127.0.0.1:%u", world.ports[0],
