@@ -6,8 +6,10 @@ foreach(function propose read is_primary is_ready status members add_standby pro
         queue_space queue_bytes await_queue withheld_round advances overdue_ms)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
-vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+foreach(name follower gateway membership round session sync)
+    vxc_test(gateway ${name} SOURCES gateway_fixture.c request_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+endforeach()
 vxc_test(gateway delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
