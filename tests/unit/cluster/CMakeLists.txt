@@ -12,7 +12,9 @@ vxc_test(cluster formation LINK vxc_cluster)
 vxc_test(cluster pace LINK vxc_cluster -Wl,--wrap=nanosleep,--wrap=clock_gettime -Wl,--wrap=vxc_stall_faults)
 vxc_test(cluster proof LINK vxc_cluster)
 vxc_test(cluster secret LINK vxc_cluster)
-vxc_test(cluster cluster COST 25 SOURCES ${CALLER} LINK vxc_node Threads::Threads)
+foreach(name accept capacity dial input start)
+    vxc_test(cluster cluster_${name} COST 10 SOURCES cluster_fixture.c ${CALLER} LINK vxc_node Threads::Threads)
+endforeach()
 vxc_test(cluster fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
 vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after

@@ -1,0 +1,285 @@
+/* Outbound peer connections: the handshake, refusals, and a peer that stops reading. */
+#include "cluster_fixture.h"
+
+#include <poll.h>
+
+/* ---- whom a node believes ---- */
+
+/* A node dials the third one: its hello, on an accepted connection. */
+static void be_dialed_by(uint64_t node, struct caller *c, struct vxc_message *hello,
+                         struct vxc_buffer *transcript)
+{
+    uint32_t id;
+
+    memset(c, 0, sizeof *c);
+    c->fd = -1;
+    do { /* one that another member has begun is not looked at */
+        caller_hang_up(c);
+        accept_caller(c);
+        assert_true(caller_next(c, hello, &id));
+        assert_int_equal(hello->kind, VXC_KIND_PEER_HELLO);
+    } while (hello->peer_hello.node_id != node);
+    assert_int_equal(hello->peer_hello.target_id, THIRD);
+    assert_int_equal(hello->peer_hello.life >> 32, 1);
+    assert_int_not_equal(hello->peer_hello.incarnation, 0);
+    vxc_buffer_clear(transcript);
+    assert_int_equal(vxc_message_encode(hello, transcript), 0);
+}
+
+static void be_dialed(struct caller *c, struct vxc_message *hello, struct vxc_buffer *transcript)
+{
+    be_dialed_by(1, c, hello, transcript);
+}
+
+static struct vxc_message challenge_of(struct person *p, const char *secret,
+                                       struct vxc_buffer *transcript, uint8_t proof[32])
+{
+    struct vxc_message m = caller_message(VXC_KIND_PEER_CHALLENGE);
+
+    m.peer_challenge.version = 1;
+    m.peer_challenge.node_id = THIRD;
+    m.peer_challenge.incarnation = INCARNATION;
+    m.peer_challenge.life = LIFE;
+    m.peer_challenge.nonce = vxc_slice(p->nonce, sizeof p->nonce);
+    assert_int_equal(vxc_message_encode(&m, transcript), 0);
+    transcript->size -= 4;
+    hmac(secret, "vxc peer: the one that was dialed", transcript, proof);
+    m.peer_challenge.proof = vxc_slice(proof, 32);
+    return m;
+}
+
+static void only_a_member_that_proved_itself_can_send_a_node_away(void **state)
+{
+    struct person p = third_person(0);
+    struct vxc_message refusal = for_ever_refused();
+    struct vxc_message m, challenge;
+    struct vxc_buffer transcript = {0};
+    struct vxc_error err = {0};
+    struct caller c;
+    uint8_t proof[32];
+    uint32_t id;
+    (void)state;
+    make_world(SECRET, 1);
+
+    be_dialed(&c, &m, &transcript); /* before anything was proved */
+    send_message(&c, &refusal);
+    assert_false(caller_next(&c, &m, &id));
+    caller_hang_up(&c);
+
+    be_dialed(&c, &m, &transcript); /* with a secret of its own */
+    challenge = challenge_of(&p, "another secret of enough bytes", &transcript, proof);
+    send_message(&c, &challenge);
+    send_message(&c, &refusal);
+    assert_false(caller_next(&c, &m, &id)); /* and gets no proof to learn from */
+    caller_hang_up(&c);
+    assert_int_equal(vxc_node_ended(world.members[0].node, &err), 0);
+
+    be_dialed(&c, &m, &transcript);
+    challenge = challenge_of(&p, SECRET, &transcript, proof);
+    send_message(&c, &challenge);
+    assert_true(caller_next(&c, &m, &id));
+    assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
+    hmac(SECRET, "vxc peer: the one that dialed", &transcript, proof);
+    assert_true(vxc_slice_equal(m.peer_proof.proof, vxc_slice(proof, 32)));
+    send_message(&c, &refusal);
+    until(has_ended);
+    assert_int_equal(vxc_node_ended(world.members[0].node, &err), VXC_EFOREIGN);
+    assert_non_null(strstr(err.text, "you lost your disk"));
+    caller_hang_up(&c);
+    vxc_buffer_free(&transcript);
+    end_world();
+}
+
+static void a_refusal_that_may_pass_is_tried_again(void **state)
+{
+    struct person p = third_person(0);
+    struct vxc_message refusal = for_ever_refused();
+    struct vxc_message m, challenge;
+    struct vxc_buffer transcript = {0};
+    struct caller c;
+    uint8_t proof[32];
+    uint32_t id;
+    (void)state;
+    make_world(SECRET, 1);
+    refusal.error_reply.code = VXC_ENOTFOUND;
+    for (int i = 0; i < 3; i++) {
+        be_dialed(&c, &m, &transcript);
+        challenge = challenge_of(&p, SECRET, &transcript, proof);
+        send_message(&c, &challenge);
+        assert_true(caller_next(&c, &m, &id));
+        send_message(&c, &refusal);
+        assert_false(caller_next(&c, &m, &id));
+        caller_hang_up(&c);
+    }
+    assert_int_equal(vxc_node_ended(world.members[0].node, NULL), 0);
+    vxc_buffer_free(&transcript);
+    end_world();
+}
+
+/* Somebody stands between two nodes and changes what they say of their versions. He would have to
+ * prove it. */
+static void nobody_makes_two_nodes_fall_back(void **state)
+{
+    struct person p;
+    struct vxc_message hello, m, challenge;
+    struct vxc_buffer transcript = {0};
+    struct caller c;
+    uint8_t proof[32];
+    uint32_t id;
+    (void)state;
+    make_world(SECRET, 1);
+
+    be_dialed(&c, &hello, &transcript); /* the one that dials is told that the other is old */
+    assert_int_equal(hello.peer_hello.version_max, 8);
+    hello.peer_hello.version_max = 1;
+    vxc_buffer_clear(&transcript);
+    assert_int_equal(vxc_message_encode(&hello, &transcript), 0);
+    p = third_person(0);
+    challenge = challenge_of(&p, SECRET, &transcript, proof);
+    send_message(&c, &challenge);
+    assert_false(caller_next(&c, &m, &id)); /* and proves nothing */
+    caller_hang_up(&c);
+
+    p = third_person(1); /* the one that is dialed is told so */
+    assert_true(caller_dial(&c, world.ports[0], PATIENCE_S));
+    assert_true(caller_post(&c, hello_of(&p), false) > 0);
+    assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &challenge, &p), 0);
+    assert_int_equal(challenge.peer_challenge.version, 1);
+    p.hello.peer_hello.version_max = 8; /* as it was said */
+    vxc_buffer_clear(&transcript);
+    transcribe(&p.hello, &challenge, &transcript);
+    hmac(SECRET, "vxc peer: the one that was dialed", &transcript, proof);
+    assert_false(vxc_slice_equal(challenge.peer_challenge.proof, vxc_slice(proof, 32)));
+    hmac(SECRET, "vxc peer: the one that dialed", &transcript, proof);
+    m = caller_message(VXC_KIND_PEER_PROOF);
+    m.peer_proof.proof = vxc_slice(proof, 32);
+    assert_true(caller_post(&c, &m, false) > 0);
+    assert_int_equal(answer(&c, VXC_KIND_PEER_WELCOME, &m, &p), VXC_ESECRET);
+    caller_hang_up(&c);
+    vxc_buffer_free(&transcript);
+    end_world();
+}
+
+static void a_node_that_dials_speaks_version_2(void **state)
+{
+    const struct vxc_configuration three = {
+        3, {{1, VXC_MEMBER_VOTER}, {2, VXC_MEMBER_VOTER}, {3, VXC_MEMBER_VOTER}}};
+    struct vxc_buffer founders = {0};
+    struct person p = third_person(0);
+    struct vxc_message hello, m;
+    struct vxc_message challenge = caller_message(VXC_KIND_PEER_CHALLENGE);
+    struct vxc_buffer transcript = {0};
+    struct caller c;
+    uint8_t proof[32];
+    uint8_t expected[32];
+    uint32_t id;
+    (void)state;
+    make_world(SECRET, 1);
+    be_dialed(&c, &hello, &transcript);
+    challenge.peer_challenge.version = 2;
+    challenge.peer_challenge.node_id = THIRD;
+    challenge.peer_challenge.incarnation = INCARNATION;
+    challenge.peer_challenge.life = LIFE;
+    challenge.peer_challenge.nonce = vxc_slice(p.nonce, sizeof p.nonce);
+    hmac_2(SECRET, false, &hello, &challenge, vxc_slice(NULL, 0), "", proof);
+    assert_int_equal(vxc_configuration_encode(&three, &founders), 0);
+    hmac_2(SECRET, true, &hello, &challenge, vxc_buffer_slice(&founders), "", expected);
+    challenge.peer_challenge.proof = vxc_slice(proof, sizeof proof);
+    send_message(&c, &challenge);
+    assert_true(caller_next(&c, &m, &id));
+    assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
+    assert_true(vxc_slice_equal(m.peer_proof.founders, vxc_buffer_slice(&founders)));
+    vxc_buffer_free(&founders);
+    assert_true(vxc_slice_equal(m.peer_proof.proof, vxc_slice(expected, 32)));
+    caller_hang_up(&c);
+    vxc_buffer_free(&transcript);
+    end_world();
+}
+
+/* ---- who stands still ---- */
+
+static bool somebody_was_left(void)
+{
+    return atomic_load(&silences) > 0;
+}
+
+/* Welcomes the node that dials, which sends from now on. */
+static void welcome(uint64_t node, struct caller *c)
+{
+    struct vxc_message greeting = caller_message(VXC_KIND_PEER_WELCOME);
+    struct person p = third_person(0);
+    struct vxc_message m, challenge;
+    struct vxc_buffer transcript = {0};
+    uint8_t proof[32];
+    uint32_t id;
+
+    for (const time_t start_s = test_now_s();; test_check_hang(start_s)) {
+        be_dialed_by(node, c, &m, &transcript);
+        challenge = challenge_of(&p, SECRET, &transcript, proof);
+        send_message(c, &challenge);
+        if (caller_next(c, &m, &id)) {
+            break;
+        }
+        caller_hang_up(c); /* this handshake timed out in the listen queue */
+    }
+    assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
+    send_message(c, &greeting);
+    vxc_buffer_free(&transcript);
+}
+
+/* Its machine takes what fits its buffers, and no more: nobody reads there. */
+static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
+{
+    enum { PUTS = 24, VALUE = 512 * 1024 };
+    static uint8_t value[VALUE];
+    struct vxc_message put = caller_message(VXC_KIND_MAP_PUT);
+    struct vxc_message m;
+    struct caller client, deaf, again;
+    uint64_t node;
+    uint32_t id;
+    int tries = 0;
+
+    (void)state;
+    election_timeout_ms = 20000; /* so that it is not TCP whose patience ends first */
+    atomic_store(&silences, 0);
+    make_world(SECRET, NODES);
+    for (const time_t start_s = test_now_s(); !has_primary(); test_check_hang(start_s)) {
+        advance_clock(100); /* shortens the wait for the first election */
+        (void)poll(NULL, 0, 10);
+    }
+    node = (uint64_t)primary() + 1;
+    welcome(node, &deaf);
+    assert_true(caller_dial(&client, world.ports[node - 1], PATIENCE_S));
+    put.map_put.map = vxc_slice_of_string("m");
+    put.map_put.key = vxc_slice_of_string("k");
+    put.map_put.value = vxc_slice(value, sizeof value);
+    do { /* a primary is not ready at once */
+        assert_true(tries++ < TEST_HANG_MS / 5);
+        (void)poll(NULL, 0, 5);
+        assert_true(caller_answer(&client, caller_post(&client, &put, false), &m));
+    } while (m.kind != VXC_KIND_VALUE_REPLY);
+    for (int i = 0; i < PUTS; i++) { /* the other two go on without it */
+        assert_true(caller_answer(&client, caller_post(&client, &put, false), &m));
+        assert_int_equal(m.kind, VXC_KIND_VALUE_REPLY);
+    }
+    until(somebody_was_left);
+    welcome(node, &again);
+    assert_true(caller_next(&again, &m, &id)); /* and is told what there is */
+    caller_hang_up(&again);
+    caller_hang_up(&deaf);
+    caller_hang_up(&client);
+    end_world();
+    election_timeout_ms = 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_member_that_proved_itself_can_send_a_node_away),
+        cmocka_unit_test(a_refusal_that_may_pass_is_tried_again),
+        cmocka_unit_test(nobody_makes_two_nodes_fall_back),
+        cmocka_unit_test(a_node_that_dials_speaks_version_2),
+        cmocka_unit_test(a_member_that_takes_nothing_is_left_and_dialed_anew),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
