@@ -9,5 +9,5 @@ vxc_layer(consensus
         replica_reclaim.c replica_topology.c space.c stamp.c
         engine_trail.c replica_remote.c replica_retention.c replica_admission.c write_class.c
         replica_invariant.c delay.c replica_contact.c replica_fitness.c replica_handover.c
-        replica_queue.c replica_election.c
+        replica_queue.c replica_election.c handover.c
     LINK vxc_fsm vxc_log vxc_state vxc_base vxc_raft)

@@ -1,24 +1,14 @@
-/* The primary role goes to a member that can serve.
+/* Transfers of the primary role, on request or because the primary is impaired.
  *
- * An impaired primary transfers the role only to a member whose report shows that it would do
- * clearly better, so equally degraded members keep their primary. Reports cannot show whose network
- * is at fault. Such a transfer is a trial, which is not repeated while a hold-off lasts.
- *
- *   impairment     the role moves if
- *   space          a majority has VXC_HANDOVER_HEADROOM_MIN
- *   log            a majority is VXC_HANDOVER_SPEEDUP_MIN times faster, or has been healthy for 1 s
- *                  while a write hangs; if only the throughput suffers, 8 times faster after 2 s
- *   state, apply   a voter is VXC_HANDOVER_SPEEDUP_MIN times faster
- *   replication    a majority is unimpaired
- *   clients        the follower that they reach is unimpaired */
+ * handover.h has the decision. This file collects its input and performs the transfer. */
 #include "consensus/replica_internal.h"
 
-#include "base/order.h"
 #include "base/planted.h"
+#include "consensus/handover.h"
 
 #include <inttypes.h>
 
-/* ---- choosing the next primary ---- */
+/* ---- the input of the decision ---- */
 
 /* Members before release 0.4.0 send none. */
 static bool has_report(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
@@ -40,126 +30,61 @@ static enum vxc_impairment impairment_of(const struct vxc_replica *replica,
                : VXC_UNIMPAIRED;
 }
 
-static uint64_t match_of(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
+static struct vxc_handover_follower describe_follower(const struct vxc_replica *replica,
+                                                      const struct vxc_replica_peer *peer)
 {
-    return vxc_engine_match_index(replica->engine, peer->id);
+    const struct vxc_log *log = replica->options.log;
+    const uint64_t match_index = vxc_engine_match_index(replica->engine, peer->id);
+    struct vxc_handover_follower follower = {
+        .id = peer->id,
+        .report = has_report(replica, peer) ? peer->report : (struct vxc_peer_report){0},
+        .lacks_report = !has_report(replica, peer),
+        .is_ahead = match_index > vxc_log_durable_index(log),
+        .is_far_behind = vxc_log_bytes_after(log, match_index) > VXC_LOG_UNCOMMITTED_MAX,
+        .had_slow_log =
+            replica->fitness.updated_ms < peer->slow_log_ms + vxc_replica_slow_ms(replica),
+        .has_stranded_clients = vxc_replica_has_stranded_clients(replica, peer),
+        .match_index = match_index,
+    };
+
+    follower.report.impairment = impairment_of(replica, peer);
+    return follower;
 }
 
-/* Lower is better. A member that is far behind would not catch up before the transfer times out. */
-static unsigned rank_of(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
-{
-    const bool is_behind = vxc_log_bytes_after(replica->options.log, match_of(replica, peer)) >
-                           VXC_LOG_UNCOMMITTED_MAX;
-    const bool has_resigned =
-        has_report(replica, peer) && peer->report.resigned_for != VXC_UNIMPAIRED;
-
-    return 4 * (unsigned)impairment_of(replica, peer) + (is_behind ? 2 : 0) + has_resigned;
-}
-
-static bool precedes(const struct vxc_replica *replica, const struct vxc_replica_peer *a,
-                     const struct vxc_replica_peer *b)
-{
-    if (rank_of(replica, a) != rank_of(replica, b)) {
-        return rank_of(replica, a) < rank_of(replica, b);
-    }
-    if (match_of(replica, a) != match_of(replica, b)) {
-        return match_of(replica, a) > match_of(replica, b);
-    }
-    return b->report.commit_ms >= vxc_replica_slow_ms(replica) &&
-           a->report.commit_ms < b->report.commit_ms;
-}
-
-static bool is_faster(uint64_t theirs_ms, uint64_t ours_ms)
-{
-    return theirs_ms * VXC_HANDOVER_SPEEDUP_MIN < ours_ms ||
-           VXC_PLANTED(handover_without_comparison);
-}
-
-/* A disk that only limits the throughput needs twice the evidence, because the slowest of several
- * similar disks holds most of the queue. */
-static bool has_faster_log(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
-{
-    const uint64_t ours_ms = vxc_delay_current_ms(&replica->fitness.log);
-
-    if (match_of(replica, peer) <= vxc_log_durable_index(replica->options.log)) {
-        return false;
-    }
-    /* This does not use the reported peak, which a recovered disk keeps while it is idle. */
-    if (replica->disk.hangs && replica->disk.behind_ms >= replica->options.election_timeout_ms &&
-        replica->fitness.updated_ms >= peer->slow_log_ms + vxc_replica_slow_ms(replica)) {
-        return true;
-    }
-    if (!has_report(replica, peer)) {
-        return false;
-    }
-    if (ours_ms >= vxc_replica_slow_ms(replica)) {
-        return is_faster(peer->report.log_ms, ours_ms);
-    }
-    return replica->fitness.impaired_ms >= replica->disk.patience_ms &&
-           is_faster(peer->report.log_ms, ours_ms / 2);
-}
-
-/* Whether the peer is free of this impairment of the primary. */
-static bool is_better(const struct vxc_replica *replica, const struct vxc_replica_peer *peer,
-                      enum vxc_impairment impairment)
+static void collect_facts(const struct vxc_replica *replica, struct vxc_handover_facts *facts)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;
-    const struct vxc_peer_report *report = &peer->report;
-    const bool is_known = has_report(replica, peer);
-
-    switch (impairment) {
-    case VXC_IMPAIRED_CLIENTS:
-        return vxc_replica_has_stranded_clients(replica, peer) &&
-               report->resigned_for != impairment;
-    case VXC_IMPAIRED_REPLICATION:
-        return is_known && report->impairment == VXC_UNIMPAIRED &&
-               report->resigned_for != impairment &&
-               is_faster(report->log_ms, vxc_delay_current_ms(&f->quorum));
-    case VXC_IMPAIRED_APPLY:
-        return is_known && is_faster(report->apply_ms, vxc_delay_current_ms(&f->apply));
-    case VXC_IMPAIRED_STATE:
-        /* A follower that is still applying the same entries has yet to commit them. */
-        return is_known ? is_faster(vxc_max_u64(report->commit_ms, report->apply_ms),
-                                    vxc_replica_commit_ms(replica))
-                        : replica->state_watch.hangs;
-    case VXC_IMPAIRED_LOG:
-        return has_faster_log(replica, peer);
-    case VXC_IMPAIRED_SPACE:
-        return is_known && report->impairment != impairment &&
-               report->headroom_bytes >= VXC_HANDOVER_HEADROOM_MIN;
-    default:
-        return true;
-    }
-}
-
-/* With these impairments a member cannot be part of a quorum either. */
-static bool affects_quorum(enum vxc_impairment impairment)
-{
-    return impairment == VXC_IMPAIRED_REPLICATION || impairment == VXC_IMPAIRED_LOG ||
-           impairment == VXC_IMPAIRED_SPACE;
-}
-
-/* The best reachable voter that is free of the impairment; NULL if a transfer would not help. */
-static const struct vxc_replica_peer *find_heir(const struct vxc_replica *replica,
-                                                enum vxc_impairment impairment)
-{
-    const struct vxc_replica_peer *best = NULL;
+    const struct vxc_replica_handover *h = &replica->handover;
     struct vxc_configuration newest;
-    uint32_t count = 0;
 
     vxc_engine_configuration(replica->engine, &newest);
+    *facts = (struct vxc_handover_facts){
+        .election_timeout_ms = replica->options.election_timeout_ms,
+        .slow_ms = vxc_replica_slow_ms(replica),
+        .hang_ms = replica->disk.patience_ms,
+        .impairment = f->impairment,
+        .impaired_ms = f->impaired_ms,
+        .log_ms = vxc_delay_current_ms(&f->log),
+        .quorum_ms = vxc_delay_current_ms(&f->quorum),
+        .apply_ms = vxc_delay_current_ms(&f->apply),
+        .commit_ms = vxc_replica_commit_ms(replica),
+        .log_hangs = replica->disk.hangs,
+        .state_hangs = replica->state_watch.hangs,
+        .behind_ms = replica->disk.behind_ms,
+        .previous = {.reason = h->reason,
+                     .is_in_this_term = h->term == replica->term,
+                     .age_ms = f->updated_ms - h->begun_ms,
+                     .hold_ms = h->hold_ms},
+        .voters = vxc_configuration_voters(&newest),
+    };
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
-        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-        if (newest.members[i].role == VXC_MEMBER_VOTER && vxc_replica_is_up(replica, id) &&
-            is_better(replica, peer, impairment)) {
-            best = best == NULL || precedes(replica, peer, best) ? peer : best;
-            count++;
+        if (newest.members[i].role == VXC_MEMBER_VOTER && vxc_replica_is_up(replica, id)) {
+            facts->followers[facts->follower_count++] =
+                describe_follower(replica, vxc_replica_peer(replica, id));
         }
     }
-    return affects_quorum(impairment) && count <= vxc_configuration_voters(&newest) / 2 ? NULL
-                                                                                        : best;
 }
 
 /* ---- transfers on request ---- */
@@ -210,9 +135,10 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
         return rv;
     }
     if (id == 0) {
-        const struct vxc_replica_peer *best = find_heir(replica, VXC_UNIMPAIRED);
+        struct vxc_handover_facts facts;
 
-        id = best != NULL ? best->id : 0;
+        collect_facts(replica, &facts);
+        id = vxc_handover_best_follower(&facts);
     }
     rv = vxc_engine_transfer(replica->engine, vxc_replica_now_ms(replica), id);
     return rv == 0
@@ -229,78 +155,40 @@ enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica)
     return replica->fitness.updated_ms < h->begun_ms + h->hold_ms ? h->reason : VXC_UNIMPAIRED;
 }
 
-/* It must not be impaired itself, unless that is the lesser evil. */
-static bool is_acceptable(const struct vxc_replica *replica, const struct vxc_replica_peer *heir)
-{
-    const struct vxc_replica_fitness *f = &replica->fitness;
-
-    if (replica->disk.hangs) {
-        return true;
-    }
-    if (f->impairment == VXC_IMPAIRED_LOG && heir->report.resigned_for == VXC_IMPAIRED_LOG &&
-        vxc_delay_current_ms(&f->log) < vxc_replica_slow_ms(replica)) {
-        return false;
-    }
-    return impairment_of(replica, heir) == VXC_UNIMPAIRED ||
-           (f->impairment == VXC_IMPAIRED_SPACE && impairment_of(replica, heir) < f->impairment);
-}
-
 bool vxc_replica_will_hand_over(const struct vxc_replica *replica)
 {
-    const struct vxc_replica_peer *heir;
+    struct vxc_handover_facts facts;
 
-    if (replica->role != VXC_ENGINE_LEADER || !vxc_replica_lacks_space(replica) ||
-        replica->fitness.impairment == VXC_IMPAIRED_CLIENTS) {
+    if (replica->role != VXC_ENGINE_LEADER || !vxc_replica_lacks_space(replica)) {
         return false;
     }
-    heir = find_heir(replica, VXC_IMPAIRED_SPACE);
-    return heir != NULL && impairment_of(replica, heir) < VXC_IMPAIRED_SPACE;
-}
-
-static bool is_due(const struct vxc_replica *replica, uint64_t now_ms)
-{
-    const struct vxc_replica_fitness *f = &replica->fitness;
-
-    if (replica->role != VXC_ENGINE_LEADER || f->impairment == VXC_UNIMPAIRED ||
-        f->symptom_ms != now_ms || VXC_PLANTED(limited_impaired_primary_stays) ||
-        (VXC_PLANTED(hung_primary_stays) && f->impairment == VXC_IMPAIRED_LOG) ||
-        (VXC_PLANTED(stalled_primary_stays) && f->impairment == VXC_IMPAIRED_STATE)) {
-        return false;
-    }
-    /* Writes pause during an attempt, so one that has failed is not repeated at once. */
-    if (replica->handover.term == replica->term && !replica->disk.hangs &&
-        now_ms < replica->handover.begun_ms + replica->disk.patience_ms) {
-        return false;
-    }
-    /* Stranded clients have already waited for their timeouts. */
-    return f->impairment == VXC_IMPAIRED_CLIENTS ||
-           f->impaired_ms >= vxc_replica_slow_ms(replica) / 2;
+    collect_facts(replica, &facts);
+    return vxc_handover_can_provide_space(&facts);
 }
 
 static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_handover *h = &replica->handover;
     const enum vxc_impairment reason = replica->fitness.impairment;
-    const struct vxc_replica_peer *heir = find_heir(replica, reason);
-    const bool is_repeated =
-        h->reason == reason && now_ms < h->begun_ms + h->hold_ms * VXC_HANDOVER_QUIET_TIMES;
+    struct vxc_handover_facts facts;
+    uint64_t transferee;
 
-    if (heir == NULL || !is_acceptable(replica, heir)) {
+    collect_facts(replica, &facts);
+    transferee = vxc_handover_decide(&facts);
+    if (transferee == 0) {
         return;
     }
-    *h = (struct vxc_replica_handover){
+    replica->handover = (struct vxc_replica_handover){
         .term = replica->term,
-        .heir = heir->id,
+        .heir = transferee,
         .reason = reason,
         .begun_ms = now_ms,
-        .hold_ms = is_repeated ? vxc_min_u64(2 * h->hold_ms, VXC_HANDOVER_HOLD_MS_MAX)
-                               : VXC_HANDOVER_HOLD_MS_MIN,
+        .hold_ms = vxc_handover_hold_ms(&facts),
     };
     if (vxc_engine_can_submit(replica->engine)) {
-        (void)vxc_engine_transfer(replica->engine, now_ms, heir->id); /* a failure times out */
+        (void)vxc_engine_transfer(replica->engine, now_ms, transferee); /* a failure times out */
     }
     vxc_logger_event(replica->options.logger, VXC_LOGGED_PRIMARY_GIVES_UP,
-                     "heir=%" PRIu64 " impairment=%s; this node cannot serve: %s", heir->id,
+                     "heir=%" PRIu64 " impairment=%s; this node cannot serve: %s", transferee,
                      vxc_impairments[reason].name, vxc_impairments[reason].text);
 }
 
@@ -312,7 +200,7 @@ static void continue_handover(struct vxc_replica *replica, uint64_t now_ms)
     const uint64_t timeout_ms = replica->options.election_timeout_ms;
 
     if (h->term == replica->term && replica->role == VXC_ENGINE_LEADER &&
-        affects_quorum(h->reason)) {
+        vxc_handover_affects_quorum(h->reason)) {
         if (vxc_engine_has_handed_over(replica->engine) || now_ms >= h->begun_ms + timeout_ms) {
             h->draining_index =
                 h->reason == VXC_IMPAIRED_LOG ? vxc_log_last_index(replica->options.log) : 0;
@@ -328,7 +216,9 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
     if (replica->restart_engine) {
         return;
     }
-    if (replica->handover.heir == 0 && is_due(replica, now_ms)) {
+    /* An impairment outlasts its symptom, but only a current symptom starts a transfer. */
+    if (replica->handover.heir == 0 && replica->role == VXC_ENGINE_LEADER &&
+        replica->fitness.symptom_ms == now_ms) {
         begin_handover(replica, now_ms);
     }
     if (replica->handover.heir != 0) {

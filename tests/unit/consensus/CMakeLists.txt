@@ -16,6 +16,7 @@ vxc_test(consensus expiry SOURCES cluster.c world.c LINK vxc_consensus
 vxc_test(consensus far SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus admission LINK vxc_consensus)
 vxc_test(consensus flow LINK vxc_consensus)
+vxc_test(consensus handover LINK vxc_consensus)
 vxc_test(consensus invariant SOURCES world.c LINK vxc_consensus -Wl,--wrap=vxc_check_failed)
 vxc_test(consensus members SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus outbox LINK vxc_consensus)
