@@ -5,6 +5,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 
@@ -21,7 +22,7 @@ void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
 
 void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
 {
-    if (duration_ms >= vxc_replica_slow_ms(replica)) {
+    if (duration_ms >= vxc_replica_slow_ms(replica) && !VXC_PLANTED(fitness_ignores_slow_vote)) {
         replica->fitness.slow_vote_until_ms = vxc_replica_now_ms(replica) + VXC_DELAY_PEAK_MS;
     }
     if (duration_ms >= replica->disk.patience_ms) {

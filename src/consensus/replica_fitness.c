@@ -5,6 +5,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 enum {
     ASSESS_MS = 20,
@@ -47,8 +48,9 @@ uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica)
 {
     const struct vxc_delay *commit = &replica->fitness.commit;
     const struct vxc_disk_watch *watch = &replica->state_watch;
+    const uint64_t last_ms = VXC_PLANTED(fitness_forgets_last_commit) ? 0 : commit->last_ms;
 
-    return vxc_max_u64(vxc_max_u64(vxc_delay_peak_ms(commit), commit->last_ms),
+    return vxc_max_u64(vxc_max_u64(vxc_delay_peak_ms(commit), last_ms),
                        replica->freeze.paced && !watch->hangs ? 0 : watch->waiting_ms);
 }
 
@@ -59,7 +61,8 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     const uint64_t durable = vxc_log_durable_index(replica->options.log);
     const uint64_t committed = vxc_engine_commit_index(replica->engine);
     /* A paced commit is slow on purpose. */
-    const bool is_committing = vxc_table_freezing(freeze->table) && !freeze->paced;
+    const bool is_committing = vxc_table_freezing(freeze->table) &&
+                               (!freeze->paced || VXC_PLANTED(fitness_counts_paced_commit));
 
     vxc_delay_update(&f->log, step_ms, vxc_log_last_index(replica->options.log), durable);
     vxc_delay_update(&f->quorum, step_ms, replica->role == VXC_ENGINE_LEADER ? durable : 0,
@@ -68,8 +71,12 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     vxc_delay_update(&f->commit, step_ms, freeze->committed.index + is_committing,
                      freeze->committed.index);
     /* Not for commits: a fast one may merely be small, and a slow one stops no light writer. */
-    vxc_delay_note_recovery(&f->log, step_ms);
-    vxc_delay_note_recovery(&f->apply, step_ms);
+    if (!VXC_PLANTED(fitness_keeps_log_peak)) {
+        vxc_delay_note_recovery(&f->log, step_ms);
+    }
+    if (!VXC_PLANTED(fitness_keeps_apply_peak)) {
+        vxc_delay_note_recovery(&f->apply, step_ms);
+    }
 }
 
 void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size)
@@ -99,7 +106,8 @@ bool vxc_replica_lacks_space(const struct vxc_replica *replica)
 /* Admission keeps the delay of an overloaded disk short, so a shorter one counts then. */
 static bool has_slow_log(const struct vxc_replica *replica)
 {
-    const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE);
+    const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE) &&
+                              !VXC_PLANTED(fitness_ignores_throttling);
 
     return replica->disk.hangs ||
            replica->fitness.updated_ms < replica->fitness.slow_vote_until_ms ||
@@ -112,26 +120,29 @@ static bool has_slow_state(const struct vxc_replica *replica)
 {
     return replica->state_watch.hangs ||
            (vxc_replica_commit_ms(replica) >= vxc_replica_slow_ms(replica) &&
-            vxc_freeze_is_congested(&replica->freeze, 0, 0));
+            (vxc_freeze_is_congested(&replica->freeze, 0, 0) ||
+             VXC_PLANTED(fitness_counts_harmless_commit)));
 }
 
 static bool has_slow_replication(const struct vxc_replica *replica)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;
     /* A late entry does not end the impairment; only a timely one does. */
-    const uint64_t delay_ms = f->impairment == VXC_IMPAIRED_REPLICATION
-                                  ? vxc_delay_current_ms(&f->quorum)
-                                  : f->quorum.age_ms;
+    const uint64_t delay_ms =
+        f->impairment == VXC_IMPAIRED_REPLICATION && !VXC_PLANTED(fitness_late_entry_is_recovery)
+            ? vxc_delay_current_ms(&f->quorum)
+            : f->quorum.age_ms;
+    const uint64_t size = VXC_PLANTED(limited_large_value_impairs) ? 0 : f->largest_size;
 
-    return delay_ms >=
-           vxc_replica_slow_ms(replica) + f->largest_size * 1000 / VXC_PEER_BYTES_PER_S_MIN;
+    return delay_ms >= vxc_replica_slow_ms(replica) + size * 1000 / VXC_PEER_BYTES_PER_S_MIN;
 }
 
 bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
                                       const struct vxc_replica_peer *peer)
 {
     return peer->report.term == replica->term &&
-           peer->report.stranded >= VXC_STRANDED_CLIENTS_MIN &&
+           (peer->report.stranded >= VXC_STRANDED_CLIENTS_MIN ||
+            VXC_PLANTED(fitness_trusts_one_client)) &&
            peer->report.stranded > replica->fitness.served && vxc_replica_is_up(replica, peer->id);
 }
 

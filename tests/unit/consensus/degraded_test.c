@@ -213,6 +213,32 @@ static void a_primary_with_a_slow_disk_hands_over(void **state)
     assert_int_equal(elections(), 1);
 }
 
+/* Each write of the primary's log takes 250 ms. */
+static void write_to_limited_log_for(int count, bool writes_queue)
+{
+    for (int i = 0; i < count && replica(first)->role == VXC_ENGINE_LEADER; i++) {
+        if (i % (SECOND / 4) == 0) {
+            delay_log(first);
+        }
+        if (i % 10 == 0) {
+            write_async(1);
+        }
+        if (writes_queue) {
+            vxc_replica_await_queue(replica(first));
+        }
+        cluster_turn(&c);
+    }
+}
+
+static void a_disk_that_limits_the_throughput_hands_over(void **state)
+{
+    (void)state;
+    write_to_limited_log_for(3 * SECOND, false);
+    assert_int_equal(elections(), 0);
+    write_to_limited_log_for(3 * SECOND, true);
+    assert_int_equal(vxc_replica_resigned_for(replica(first)), VXC_IMPAIRED_LOG);
+}
+
 /* The followers still report the delay of their own hang. */
 static void a_hung_primary_hands_over_to_members_that_have_just_recovered(void **state)
 {
@@ -455,17 +481,48 @@ static void a_slow_commit_pauses_only_heavy_writers(void **state)
     put(&c, first, "light", "v");
 }
 
-static void a_paced_commit_that_takes_too_long_is_reported(void **state)
+static void delay_paced_commit(uint64_t id)
 {
-    (void)state;
-    disks[second].commit_runs = true;
-    for (int i = 0; !vxc_table_freezing(c.worlds[second].table); i++) {
+    disks[id].commit_runs = true;
+    for (int i = 0; !vxc_table_freezing(c.worlds[id].table); i++) {
         assert_in_range(i, 0, TURNS_MAX);
         write_for(10);
     }
-    assert_true(replica(second)->freeze.paced);
+    assert_true(replica(id)->freeze.paced);
+}
+
+static void a_paced_commit_is_not_reported_as_slow(void **state)
+{
+    (void)state;
+    delay_paced_commit(second);
+    write_for(8 * SECOND / 10);
+    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 0, 100);
+}
+
+static void a_paced_commit_that_takes_too_long_is_reported(void **state)
+{
+    (void)state;
+    delay_paced_commit(second);
     write_for(2 * SECOND);
     assert_in_range(vxc_replica_report(replica(second)).commit_ms, 900, 2100);
+}
+
+static void a_slow_commit_that_delays_no_write_is_no_impairment(void **state)
+{
+    (void)state;
+    delay_commit(first);
+    turns(&c, 3 * SECOND);
+    assert_int_equal(replica(first)->fitness.impairment, VXC_UNIMPAIRED);
+}
+
+static void an_idle_member_keeps_reporting_its_last_commit(void **state)
+{
+    (void)state;
+    delay_commit(second);
+    turns(&c, 2 * SECOND);
+    disks[second].commit_runs = false;
+    turns(&c, 3 * VXC_DELAY_PEAK_MS * SECOND / 1000);
+    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 2000, 3000);
 }
 
 static void a_small_commit_does_not_hide_a_slow_one(void **state)
@@ -487,7 +544,7 @@ static void a_small_commit_does_not_hide_a_slow_one(void **state)
 
 /* ---- uncached rows ---- */
 
-/* The member starts to apply an entry for which it needs about one turn per write. */
+/* The member starts to apply an entry for which it needs about 1 ms per write. */
 static void delay_apply(uint64_t id, int writes)
 {
     slow_down_reads(c.worlds[id].table);
@@ -516,22 +573,37 @@ static void an_engine_restart_does_not_wait_for_a_paused_entry(void **state)
     assert_true(replica(second)->applied_index > paused);
 }
 
+/* The followers' backlog is too short to impair them, and their own commits are fast. */
 static void a_slow_commit_does_not_hand_over_to_members_that_apply_slowly(void **state)
 {
     (void)state;
     put(&c, first, "before", "v");
     turns(&c, SECOND);
-    slow_down_reads(c.worlds[third].table);
-    delay_apply(second, 20 * SECOND);
     delay_commit(first);
-    for (int i = 0; i < 100 && vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW) > 0; i++) {
-        write_async(20000);
-        turns(&c, 3);
+    for (int i = 0; i < 16; i++) {
+        write_async(50000);
     }
-    turns(&c, 3 * SECOND);
-    assert_int_equal(replica(first)->role, VXC_ENGINE_LEADER);
-    assert_int_equal(replica(first)->term, first_term);
+    turns(&c, SECOND / 4);
+    slow_down_reads(c.worlds[third].table);
+    delay_apply(second, 4 * SECOND);
+    turns(&c, 3 * SECOND / 2);
+    assert_int_equal(elections(), 0);
     assert_int_equal(replica(first)->fitness.impairment, VXC_IMPAIRED_STATE);
+    assert_int_equal(replica(second)->fitness.impairment, VXC_UNIMPAIRED);
+    assert_int_equal(replica(third)->fitness.impairment, VXC_UNIMPAIRED);
+}
+
+static void an_apply_backlog_is_forgotten_after_a_fast_entry(void **state)
+{
+    (void)state;
+    put(&c, first, "before", "v");
+    turns(&c, SECOND);
+    delay_apply(second, 5 * SECOND);
+    turns(&c, 3 * SECOND / 2);
+    assert_in_range(vxc_replica_report(replica(second)).apply_ms, 500, 1500);
+    delay_apply(second, 20); /* only an entry that waits for a turn is timed */
+    turns(&c, 12 * SECOND / 10);
+    assert_in_range(vxc_replica_report(replica(second)).apply_ms, 0, 100);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -544,6 +616,11 @@ int main(void)
         TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
+        TEST(a_disk_that_limits_the_throughput_hands_over),
+        TEST(a_slow_commit_that_delays_no_write_is_no_impairment),
+        TEST(an_idle_member_keeps_reporting_its_last_commit),
+        TEST(an_apply_backlog_is_forgotten_after_a_fast_entry),
+        TEST(a_paced_commit_is_not_reported_as_slow),
         TEST(a_paced_commit_that_takes_too_long_is_reported),
         TEST(a_small_commit_does_not_hide_a_slow_one),
         TEST(an_engine_restart_does_not_wait_for_a_paused_entry),
