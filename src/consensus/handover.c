@@ -79,6 +79,18 @@ static bool has_faster_commits(const struct vxc_handover_facts *facts,
     return is_faster(vxc_max_u64(follower->report.commit_ms, apply_ms), facts->commit_ms);
 }
 
+static bool has_faster_apply(const struct vxc_handover_facts *facts,
+                             const struct vxc_handover_follower *follower)
+{
+    /* A slow commit stops apply, and the backlog remains for a moment after the commit. */
+    const bool is_due_to_commit = facts->commit_ms >= facts->slow_ms &&
+                                  facts->apply_ms < facts->commit_ms + facts->slow_ms &&
+                                  !VXC_PLANTED(handover_blames_apply_for_commit);
+
+    return is_due_to_commit ? has_faster_commits(facts, follower)
+                            : is_faster(follower->report.apply_ms, facts->apply_ms);
+}
+
 /* Whether the follower is free of this impairment of the primary. */
 static bool is_better(const struct vxc_handover_facts *facts,
                       const struct vxc_handover_follower *follower, enum vxc_impairment impairment)
@@ -95,7 +107,7 @@ static bool is_better(const struct vxc_handover_facts *facts,
         return has_report && report->impairment == VXC_UNIMPAIRED && !is_held_off &&
                is_faster(report->log_ms, facts->quorum_ms);
     case VXC_IMPAIRED_APPLY:
-        return has_report && is_faster(report->apply_ms, facts->apply_ms);
+        return has_report && has_faster_apply(facts, follower);
     case VXC_IMPAIRED_STATE:
         return has_faster_commits(facts, follower);
     case VXC_IMPAIRED_LOG:

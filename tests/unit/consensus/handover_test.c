@@ -106,6 +106,13 @@ static struct row {
      SECOND,
      {SLOW_APPLY, .followers[0].report.apply_ms = SLOW_MS}},
     {"slow_apply_stays_among_similar_ones", NONE, {SLOW_APPLY, EACH(.report.apply_ms = 250)}},
+    {"a_backlog_from_equally_slow_commits_stays",
+     NONE,
+     {SLOW_APPLY, .commit_ms = SLOW_MS, EACH(.report.commit_ms = SLOW_MS)}},
+    {"a_backlog_beyond_the_commit_yields",
+     FIRST,
+     {IMPAIRED(APPLY), .apply_ms = 2 * SLOW_MS, .commit_ms = SLOW_MS,
+      EACH(.report.commit_ms = SLOW_MS)}},
     {"slow_apply_stays_without_reports", NONE, {SLOW_APPLY, EACH(.lacks_report = true)}},
 
     /* Space. */
