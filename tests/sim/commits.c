@@ -20,8 +20,16 @@ __typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect
 /* The simulated store is synchronous. A commit lasts until the node learns that it is done. */
 bool __wrap_vxc_store_collect(struct vxc_store *store)
 {
-    return (node_current == NULL || !commits_are_stalled(node_current)) &&
-           __real_vxc_store_collect(store);
+    struct node *node = node_current;
+
+    if (node == NULL) {
+        return __real_vxc_store_collect(store);
+    }
+    if (node->commit_ms != 0 && !node->is_committing && vxc_store_busy(store)) {
+        node->stalled_until_ns = node->world->now_ns + node->commit_ms * SIM_MS;
+    }
+    node->is_committing = commits_are_stalled(node);
+    return !node->is_committing && __real_vxc_store_collect(store);
 }
 
 bool commits_are_stalled(const struct node *node)
@@ -41,7 +49,7 @@ static void propose_checkpoint(struct node *primary, void *data)
     (void)vxc_replica_checkpoint(primary->replica, NULL); /* busy, or no space: another time */
 }
 
-static void checkpoint(struct node *primary)
+void commits_checkpoint(struct node *primary)
 {
     if (primary != NULL && node_run(primary, propose_checkpoint, NULL)) {
         node_wake(primary, NODE_WAKE_TIME);
@@ -63,7 +71,7 @@ static void on_checkpoint(struct world *world, void *subject, uint64_t number)
 
         stall(node, sim_draw(s, most_ms));
     }
-    checkpoint(node_primary(world));
+    commits_checkpoint(node_primary(world));
     commits_begin(world);
 }
 
@@ -121,7 +129,7 @@ void commits_check_failover(struct world *world)
     const uint64_t limit_ms = handover_ms(primary->replica) + FAILOVER_MS;
 
     stall(primary, limit_ms);
-    checkpoint(primary);
+    commits_checkpoint(primary);
     while (commits_are_stalled(primary) &&
            (node_primary(world) == primary || node_primary(world) == NULL)) {
         sim_run_for(world, 100);

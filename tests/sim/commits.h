@@ -6,6 +6,8 @@
 
 /* Until the world heals. */
 void commits_begin(struct world *world);
+/* Makes every member begin a commit at the same entry. `primary` may be NULL. */
+void commits_checkpoint(struct node *primary);
 bool commits_are_stalled(const struct node *node);
 
 /* After a turn of the node that asked to sleep for `wait_ms`. */

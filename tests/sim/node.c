@@ -45,6 +45,7 @@ enum {
     TURN_US_MIN = 20, /* from something being ready to the turn: what comes meanwhile shares it */
     TURN_US_MAX = 200,
     COMMIT_US_MAX = 8000,
+    SLOW_APPLY_WORK = 12, /* row operations per turn; see node_slow_down_apply() */
     RETRY_MS = 200, /* between tries of a commit that found no space, as the storage thread's */
 };
 
@@ -315,6 +316,7 @@ static void turn(struct node *node, void *data)
 static void on_turn(struct world *world, void *subject, uint64_t number)
 {
     struct node *node = subject;
+    uint64_t work;
 
     if (!node->up || number != node->turn_number) {
         return; /* of an older life, or an earlier one was planned */
@@ -324,8 +326,13 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
         plan_turn(node, node->paused_until_ns);
         return;
     }
+    work = node->row_us != 0 ? vxc_fsm_work(node->fsm) : 0;
     if (!node_run(node, turn, NULL)) {
         return;
+    }
+    if (node->row_us != 0) {
+        work = vxc_min_u64(vxc_fsm_work(node->fsm) - work, SLOW_APPLY_WORK);
+        node_pause(node, work * node->row_us * SIM_US);
     }
     if (world->witness != NULL) {
         witness_look(world, node);
@@ -361,6 +368,14 @@ void node_wake(struct node *node, enum node_wake why)
 void node_pause(struct node *node, uint64_t duration_ns)
 {
     node->paused_until_ns = node->world->now_ns + duration_ns;
+}
+
+void node_slow_down_apply(struct node *node, uint64_t row_us)
+{
+    node->row_us = row_us;
+    node->replica->options.apply_work = SLOW_APPLY_WORK;
+    vxc_fsm_limit_work(node->fsm, SLOW_APPLY_WORK);
+    vxc_table_set_meter(node->table, (struct vxc_stall_meter){0}); /* stalls count as work */
 }
 
 bool node_is_hung(const struct node *node)
@@ -604,7 +619,7 @@ static const struct vxc_budget *budget_of(const struct node *node)
     return node->disk.size == 0 && !has_usual_limits(node) &&
                    (node->world->seed / 7 + node->id) % 4 == 0
                ? &tight
-               : NULL;
+               : node->budget;
 }
 
 static void give_status(void *data, struct vxc_buffer *out)

@@ -63,6 +63,12 @@ struct node {
     uint64_t link_bytes_per_s; /* to each peer */
     uint64_t disk_busy_ns;     /* when the submitted writes are transferred */
 
+    /* a slow state machine; 0 = it is fast */
+    uint64_t commit_ms; /* that each commit to the state file takes */
+    uint64_t row_us;    /* for which each row operation blocks the loop */
+    bool is_committing;
+    const struct vxc_budget *budget; /* NULL = the workload's default */
+
     /* the clock */
     struct vxc_clock clock;
     uint64_t clock_ns, clock_at_ns; /* it showed the one at the world's other */
@@ -163,6 +169,8 @@ void node_pause(struct node *node, uint64_t duration_ns);
 bool node_is_hung(const struct node *node);
 /* Within its code: it waits for its disk, and stands still until that answers. */
 void node_wait_for_disk(struct node *node);
+/* Sets `row_us`, and shortens its turns so that they do not delay heartbeats. */
+void node_slow_down_apply(struct node *node, uint64_t row_us);
 void node_set_rate(struct node *node, uint64_t per_mille);
 uint64_t node_clock_ms(const struct node *node);
 struct moment nodes_now(const struct world *world);

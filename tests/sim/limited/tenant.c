@@ -68,11 +68,14 @@ static void send_request(struct tenant *tenant)
 {
     static const uint8_t value[4 * VXC_MIB];
     const struct vxc_slice name = vxc_slice_of_string("m");
+    const uint64_t key = tenant->writes_new_keys ? sim_draw(&tenant->world->load, UINT32_MAX) : 0;
     const struct vxc_message get = {.kind = VXC_KIND_MAP_GET,
                                     .map_get = {.map = name, .key = name}};
     const struct vxc_message put = {
         .kind = VXC_KIND_MAP_PUT,
-        .map_put = {.map = name, .key = name, .value = vxc_slice(value, tenant->value_size)}};
+        .map_put = {.map = name,
+                    .key = tenant->writes_new_keys ? vxc_slice(&key, sizeof key) : name,
+                    .value = vxc_slice(value, tenant->value_size)}};
 
     vxc_check(tenant->value_size <= sizeof value);
     send_message(tenant, tenant->value_size == 0 ? &get : &put);

@@ -7,7 +7,8 @@
 struct tenant {
     struct world *world;
     const char *namespace_name;
-    size_t value_size; /* 0 = it reads */
+    size_t value_size;    /* 0 = it reads */
+    bool writes_new_keys; /* otherwise it overwrites one key */
     unsigned interval_ms;
     unsigned in_flight_max;
     uint64_t requests_left;
