@@ -649,6 +649,16 @@
 #define VXC_STATE_STALL_MS_MIN 10000u
 /* ms after which a commit is observed closely; most have finished by then */
 #define VXC_STATE_WATCH_MS 2000u
+/* Multiples of the hang limit without a hang, after which a disk has recovered. The next hanging
+ * write takes one of them to be detected. */
+#define VXC_DISK_RECOVERY_TIMES 2u
+/* While writes queue, a log is slow at this fraction of the usual delay, which admission caps. */
+#define VXC_THROTTLED_LOG_DIVISOR 8u
+/* ms of fast entries after which a stage drops its peak delay: less than a primary needs to find
+ * itself impaired. */
+#define VXC_DELAY_RECOVERY_MS 1000u
+/* ms from which a peak is dropped that way; a lower one is ordinary, and delays no handover. */
+#define VXC_DELAY_OUTAGE_MS_MIN 250u
 
 /* ---- degraded members and overload ---- */
 /* ms for which a member reports its highest delays, at least: longer than a handover takes */

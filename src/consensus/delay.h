@@ -5,6 +5,8 @@
 #ifndef VXC_CONSENSUS_DELAY_H
 #define VXC_CONSENSUS_DELAY_H
 
+#include "base/peak.h"
+
 #include <stdint.h>
 
 struct vxc_delay {
@@ -13,8 +15,8 @@ struct vxc_delay {
     uint64_t next_index; /* of the entry that is timed after it, if this is higher */
     uint64_t next_age_ms;
     uint64_t last_ms;     /* that the previous one took */
-    uint64_t peaks_ms[2]; /* the highest age in this period and in the previous one */
-    uint64_t period_ms;   /* elapsed of this period */
+    struct vxc_peak peak; /* of `age_ms` */
+    uint64_t clock_ms;    /* the sum of all steps */
     uint64_t fast_ms;     /* for which all entries have been much faster than the peak */
 };
 

@@ -15,6 +15,8 @@
 #ifndef VXC_CONSENSUS_DISK_WATCH_H
 #define VXC_CONSENSUS_DISK_WATCH_H
 
+#include "base/episode.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -25,11 +27,10 @@ struct vxc_disk_watch {
     uint64_t waiting_ms;    /* for the oldest write; 0 = nothing is under way, or it moves */
     uint64_t behind_ms;     /* of that, with a majority ahead */
     bool hangs;
-    bool told; /* that it hangs; until it has not for a while */
-    uint64_t told_ms, calm_ms;
+    uint64_t clock_ms;          /* the sum of all steps, which excludes pauses of the process */
+    struct vxc_episode episode; /* of hangs in close succession */
+    uint64_t first_wait_ms;     /* of the write with which the episode began */
 };
-
-enum vxc_disk_news { VXC_DISK_NO_NEWS, VXC_DISK_HANGS, VXC_DISK_ANSWERS };
 
 /* What the watch looks at. */
 struct vxc_disk_view {
@@ -41,9 +42,10 @@ struct vxc_disk_view {
 
 void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t patience_ms);
 
-/* Once per turn. What has to be told, once for a time of trouble: told_ms says how long it
- * lasted. */
-enum vxc_disk_news vxc_disk_watch_look(struct vxc_disk_watch *watch,
-                                       const struct vxc_disk_view *view);
+/* Called once per turn. Returns whether an episode of hangs begins or ends. */
+enum vxc_news vxc_disk_watch_look(struct vxc_disk_watch *watch, const struct vxc_disk_view *view);
+
+/* The duration of the last episode, from the start of its first write to its last hang. */
+uint64_t vxc_disk_watch_episode_ms(const struct vxc_disk_watch *watch);
 
 #endif

@@ -23,7 +23,8 @@ void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
 void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
 {
     if (duration_ms >= vxc_replica_slow_ms(replica) && !VXC_PLANTED(fitness_ignores_slow_vote)) {
-        replica->fitness.slow_vote_until_ms = vxc_replica_now_ms(replica) + VXC_DELAY_PEAK_MS;
+        (void)vxc_episode_follow(&replica->fitness.slow_votes, true, vxc_replica_now_ms(replica), 0,
+                                 0);
     }
     if (duration_ms >= replica->disk.patience_ms) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
@@ -32,17 +33,17 @@ void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
     }
 }
 
-static void tell(const struct vxc_replica *replica, enum vxc_disk_news news)
+static void tell(const struct vxc_replica *replica, enum vxc_news news)
 {
-    if (news == VXC_DISK_HANGS) {
+    if (news == VXC_NEWS_BEGINS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HANGS,
                          "since_ms=%" PRIu64 " entry=%" PRIu64
                          "; the entry is not on disk yet; until it is, this node does not vote, "
                          "and gives up the primary role if other members are healthy",
                          replica->disk.waiting_ms, replica->disk.durable_index + 1);
-    } else if (news == VXC_DISK_ANSWERS) {
+    } else if (news == VXC_NEWS_ENDS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_ANSWERS, "after_ms=%" PRIu64,
-                         replica->disk.told_ms);
+                         vxc_disk_watch_episode_ms(&replica->disk));
     }
 }
 
@@ -57,9 +58,9 @@ void vxc_replica_step_down(struct vxc_replica *replica)
     vxc_replica_observe(replica);
 }
 
-static void log_state_news(const struct vxc_replica *replica, enum vxc_disk_news news)
+static void log_state_news(const struct vxc_replica *replica, enum vxc_news news)
 {
-    const int holder = news == VXC_DISK_HANGS ? vxc_store_lock_holder(replica->options.store) : 0;
+    const int holder = news == VXC_NEWS_BEGINS ? vxc_store_lock_holder(replica->options.store) : 0;
 
     if (holder != 0) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
@@ -67,14 +68,14 @@ static void log_state_news(const struct vxc_replica *replica, enum vxc_disk_news
                          " pid=%d; a commit is waiting for a process that holds state/lock.mdb; "
                          "resume or stop that process",
                          replica->state_watch.waiting_ms, replica->freeze.committed.index, holder);
-    } else if (news == VXC_DISK_HANGS) {
+    } else if (news == VXC_NEWS_BEGINS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
                          "; a commit to the state file is making no progress; check the disk",
                          replica->state_watch.waiting_ms, replica->freeze.committed.index);
-    } else if (news == VXC_DISK_ANSWERS) {
+    } else if (news == VXC_NEWS_ENDS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
-                         replica->state_watch.told_ms);
+                         vxc_disk_watch_episode_ms(&replica->state_watch));
     }
 }
 

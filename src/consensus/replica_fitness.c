@@ -11,7 +11,6 @@ enum {
     ASSESS_MS = 20,
     STEP_MS_MAX = 500, /* counted for one turn: a process that was stopped has measured nothing */
     RECOVERY_MS = 250, /* without a symptom end an impairment */
-    THROTTLED_DIVISOR = 8, /* this part of the usual limit is slow if it makes writes queue */
 };
 
 const struct vxc_impairment_info vxc_impairments[VXC_IMPAIRMENT_COUNT] = {
@@ -109,9 +108,9 @@ static bool has_slow_log(const struct vxc_replica *replica)
     const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE) &&
                               !VXC_PLANTED(fitness_ignores_throttling);
 
-    return replica->disk.hangs ||
-           replica->fitness.updated_ms < replica->fitness.slow_vote_until_ms ||
-           vxc_delay_current_ms(&replica->fitness.log) * (is_throttled ? THROTTLED_DIVISOR : 1) >=
+    return replica->disk.hangs || replica->fitness.slow_votes.seen ||
+           vxc_delay_current_ms(&replica->fitness.log) *
+                   (is_throttled ? VXC_THROTTLED_LOG_DIVISOR : 1) >=
                vxc_replica_slow_ms(replica);
 }
 
@@ -186,6 +185,7 @@ void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms)
     f->updated_ms = now_ms;
     f->impaired_ms += f->impairment != VXC_UNIMPAIRED ? step_ms : 0;
     measure(replica, step_ms);
+    (void)vxc_episode_follow(&f->slow_votes, false, now_ms, 0, VXC_DELAY_PEAK_MS);
     if (now_ms - f->assessed_ms < ASSESS_MS) {
         return;
     }

@@ -160,7 +160,7 @@ struct vxc_replica_fitness {
     uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
     uint32_t served, stranded;            /* see vxc_replica_note_clients() */
     uint64_t stranded_term;               /* of the primary that they cannot reach */
-    uint64_t slow_vote_until_ms; /* a slow store of a vote counts as a slow log until then */
+    struct vxc_episode slow_votes;        /* slow stores of a vote, which count as a slow log */
     bool is_stopping;
     enum vxc_impairment impairment;
     uint64_t impaired_ms;                         /* how long it has had one */

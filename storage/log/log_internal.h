@@ -18,6 +18,7 @@
 #ifndef VXC_STORAGE_LOG_LOG_INTERNAL_H
 #define VXC_STORAGE_LOG_LOG_INTERNAL_H
 
+#include "base/peak.h"
 #include "storage/disk/pair.h"
 #include "storage/log/log.h"
 #include "storage/log/log_format.h"
@@ -198,11 +199,8 @@ struct vxc_log {
     uint64_t idle_sequence; /* next_sequence when vxc_log_idle last looked */
     uint64_t idle_since_ms;
     /* how the disk does */
-    uint64_t moved_us; /* when something last became durable, or began to wait for it */
-    struct {
-        uint64_t began_us;              /* of this half of VXC_LOG_RECENT_MS */
-        uint64_t longest_us, before_us; /* flush of this half, and of the one before */
-    } recent;
+    uint64_t moved_us;      /* when something last became durable, or began to wait for it */
+    struct vxc_peak recent; /* the longest flush, in µs */
     struct vxc_log_stats stats;
 };
 

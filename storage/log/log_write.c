@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/order.h"
 #include "storage/disk/disk.h"
 
 #include <inttypes.h>
@@ -24,22 +25,14 @@
 
 /* ---- how the disk does ---- */
 
+enum { PEAK_PERIOD_US = VXC_LOG_RECENT_MS * 1000 / 2 };
+
 static void note_flush(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
 {
-    const uint64_t half_us = VXC_LOG_RECENT_MS * 1000ull / 2;
-
     vxc_latency_add(&log->stats.flushes, took_us);
     log->stats.flush_us_last = took_us;
     log->stats.flush_us_max = took_us > log->stats.flush_us_max ? took_us : log->stats.flush_us_max;
-    if (now_us - log->recent.began_us >= half_us) {
-        log->recent.before_us =
-            now_us - log->recent.began_us < 2 * half_us ? log->recent.longest_us : 0;
-        log->recent.longest_us = 0;
-        log->recent.began_us = now_us;
-    }
-    if (took_us > log->recent.longest_us) {
-        log->recent.longest_us = took_us;
-    }
+    vxc_peak_add(&log->recent, now_us, PEAK_PERIOD_US, took_us);
 }
 
 /* For how long the disk has made nothing durable of what waits for it; 0 = nothing waits for it. */
@@ -53,17 +46,7 @@ static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
 
 uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us)
 {
-    const uint64_t half_us = VXC_LOG_RECENT_MS * 1000ull / 2;
-    const uint64_t age_us = now_us - log->recent.began_us;
-    uint64_t longest_us = waiting_us(log, now_us);
-
-    if (age_us < 2 * half_us && log->recent.longest_us > longest_us) {
-        longest_us = log->recent.longest_us;
-    }
-    if (age_us < half_us && log->recent.before_us > longest_us) {
-        longest_us = log->recent.before_us;
-    }
-    return longest_us;
+    return vxc_max_u64(waiting_us(log, now_us), vxc_peak_get(&log->recent, now_us, PEAK_PERIOD_US));
 }
 
 /* ---- append ---- */

@@ -24,27 +24,6 @@ void vxc_health_free(struct vxc_health *health)
     vxc_free(health);
 }
 
-enum vxc_news vxc_episode_follow(struct vxc_episode *e, bool is, uint64_t now_ms, uint64_t after_ms,
-                                 uint64_t quiet_ms)
-{
-    if (is) {
-        e->since_ms = e->seen ? e->since_ms : now_ms;
-        e->seen = true;
-        e->last_ms = now_ms;
-        if (!e->told && now_ms - e->since_ms >= after_ms) {
-            e->told = true;
-            return VXC_NEWS_BEGINS;
-        }
-    } else if (e->seen && now_ms - e->last_ms >= quiet_ms) {
-        const bool told = e->told;
-
-        e->seen = false;
-        e->told = false;
-        return told ? VXC_NEWS_ENDS : VXC_NEWS_NONE;
-    }
-    return VXC_NEWS_NONE;
-}
-
 /* ---- the disk ---- */
 
 static void judge_space(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)

@@ -2,29 +2,10 @@
 #ifndef VXC_NODE_HEALTH_INTERNAL_H
 #define VXC_NODE_HEALTH_INTERNAL_H
 
+#include "base/episode.h"
 #include "base/site.h"
 #include "node/diagnosis/thresholds.h"
 #include "node/health/health.h"
-
-/* Something that lasts. It is told once it has lasted for `after_ms`, and is over when it has not
- * been seen for `quiet_ms`. */
-struct vxc_episode {
-    bool seen; /* since since_ms, with pauses shorter than quiet_ms */
-    bool told;
-    uint64_t since_ms;
-    uint64_t last_ms; /* when it was last seen */
-};
-
-enum vxc_news { VXC_NEWS_NONE, VXC_NEWS_BEGINS, VXC_NEWS_ENDS };
-
-enum vxc_news vxc_episode_follow(struct vxc_episode *episode, bool is, uint64_t now_ms,
-                                 uint64_t after_ms, uint64_t quiet_ms);
-
-/* How long it has been there, or was there when it is over. */
-static inline uint64_t vxc_episode_ms(const struct vxc_episode *e, uint64_t now_ms)
-{
-    return now_ms - e->since_ms;
-}
 
 struct vxc_health {
     const struct vxc_logger *logger;

@@ -252,10 +252,10 @@ static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **sta
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
     for (int i = 0; i < 400; i++) { /* ten flushes of 4 s, one behind the other */
-        enum vxc_disk_news news = vxc_disk_watch_look(&watch, &view);
+        enum vxc_news news = vxc_disk_watch_look(&watch, &view);
 
-        begun += news == VXC_DISK_HANGS;
-        ended += news == VXC_DISK_ANSWERS;
+        begun += news == VXC_NEWS_BEGINS;
+        ended += news == VXC_NEWS_ENDS;
         view.durable_index += i % 40 == 39;
         view.now_ms += 100;
     }
@@ -263,10 +263,11 @@ static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **sta
     assert_int_equal(ended, 0);
     view.is_waiting = false;
     for (int i = 0; i < 100; i++) {
-        ended += vxc_disk_watch_look(&watch, &view) == VXC_DISK_ANSWERS;
+        ended += vxc_disk_watch_look(&watch, &view) == VXC_NEWS_ENDS;
         view.now_ms += 100;
     }
     assert_int_equal(ended, 1);
+    assert_int_equal(vxc_disk_watch_episode_ms(&watch), 39900);
     assert_false(watch.hangs);
 }
 
@@ -277,9 +278,9 @@ static void a_process_that_was_stopped_blames_no_disk(void **state)
 
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
-    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_DISK_NO_NEWS);
+    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_NEWS_NONE);
     view.now_ms += 3600000;
-    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_DISK_NO_NEWS);
+    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_NEWS_NONE);
     assert_false(watch.hangs);
 }
 
