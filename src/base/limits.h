@@ -636,6 +636,19 @@
 #define VXC_SITE_IMAGE_SILENCE_MS 10000u
 #define VXC_SITE_IMAGE_STALL_MS   60000u
 
+/* ---- pauses of the event loop (loop_gap.h); see also VXC_PAUSE_MS_MIN ---- */
+/* ms by which a wait may overrun its timeout before the sockets are polled again. A second poll
+ * costs little, so this only has to exceed scheduling delays. */
+#define VXC_LOOP_PAUSE_MS 100u
+/* ms between two sweeps of a listener, above which the second is skipped: twice their interval. */
+#define VXC_LISTENER_PAUSE_MS 2000u
+/* ms between two turns of the gateway, above which all leases are extended: a second more than its
+ * longest sleep. */
+#define VXC_LEASE_PAUSE_MS 2000u
+/* ms that one turn adds to a member's delays, at most: the longest sleep of the loop. It is below
+ * the delay that impairs a member, so a pause alone does not. */
+#define VXC_DELAY_STEP_MS_MAX 500u
+
 /* ---- a disk that hangs ---- */
 /* Election timeouts, and ms at least, that one write of the log may take: then the disk hangs. One
  * that works takes a quarter of that on a bad day, and clients wait no longer for another

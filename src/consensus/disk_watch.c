@@ -1,6 +1,7 @@
 #include "consensus/disk_watch.h"
 
 #include "base/limits.h"
+#include "base/loop_gap.h"
 
 void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t patience_ms)
 {
@@ -23,10 +24,12 @@ static void measure(struct vxc_disk_watch *watch, const struct vxc_disk_view *vi
 
 enum vxc_news vxc_disk_watch_look(struct vxc_disk_watch *watch, const struct vxc_disk_view *view)
 {
-    uint64_t step_ms = watch->looked_ms == 0 ? 0 : view->now_ms - watch->looked_ms;
+    const uint64_t step_ms =
+        watch->looked_ms == 0
+            ? 0
+            : vxc_loop_gap_step(watch->looked_ms, view->now_ms, VXC_DISK_WATCH_STEP_MS_MAX);
     enum vxc_news news;
 
-    step_ms = step_ms > VXC_DISK_WATCH_STEP_MS_MAX ? VXC_DISK_WATCH_STEP_MS_MAX : step_ms;
     watch->looked_ms = view->now_ms;
     measure(watch, view, step_ms);
     watch->clock_ms += step_ms;

@@ -4,12 +4,12 @@
  * send the result to the primary. Handovers, elections and the status all use it. */
 #include "consensus/replica_internal.h"
 
+#include "base/loop_gap.h"
 #include "base/order.h"
 #include "base/planted.h"
 
 enum {
     ASSESS_MS = 20,
-    STEP_MS_MAX = 500, /* counted for one turn: a process that was stopped has measured nothing */
     RECOVERY_MS = 250, /* without a symptom end an impairment */
 };
 
@@ -179,7 +179,7 @@ static bool is_cut_off(const struct vxc_replica *replica)
 void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
-    const uint64_t step_ms = vxc_min_u64(now_ms - f->updated_ms, STEP_MS_MAX);
+    const uint64_t step_ms = vxc_loop_gap_step(f->updated_ms, now_ms, VXC_DELAY_STEP_MS_MAX);
     enum vxc_impairment symptom;
 
     f->updated_ms = now_ms;

@@ -6,6 +6,7 @@
  * entries (ticks) while a deadline is pending. */
 #include "consensus/replica_internal.h"
 
+#include "base/loop_gap.h"
 #include "base/order.h"
 #include "base/planted.h"
 
@@ -212,7 +213,7 @@ void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term)
 
 static void detect_pause(struct vxc_replica_time *time, uint64_t now_ns)
 {
-    if (now_ns > time->seen_ns + (uint64_t)VXC_PAUSE_MS_MIN * 1000000) {
+    if (vxc_loop_gap_pause(time->seen_ns, now_ns, (uint64_t)VXC_PAUSE_MS_MIN * 1000000) != 0) {
         time->overdue_ms = vxc_stamp_at(&time->stamp, now_ns);
     }
     time->seen_ns = now_ns;

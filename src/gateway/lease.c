@@ -14,21 +14,22 @@
  * marks in its node's info, from which other clients learn of the close.
  */
 #include "base/check.h"
+#include "base/loop_gap.h"
 #include "base/memory.h"
 #include "base/order.h"
 #include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
-enum { LOOP_GAP_MS = 1000, LOOK_MS_MIN = 20, LOOK_MS_MAX = 1000 };
+enum { LOOK_MS_MIN = 20, LOOK_MS_MAX = 1000 };
+_Static_assert(LOOK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
 /* The marks are white space, so that an info in JSON stays valid for clients that ignore them. */
 enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
 
 /* For how long the event loop has not run; 0 unless that is unusually long. */
 static uint64_t loop_gap_ms(const struct vxc_gateway *g, uint64_t now_ms)
 {
-    const uint64_t gap_ms = g->last_turn_ms != 0 ? now_ms - g->last_turn_ms : 0;
-
-    return gap_ms > LOOP_GAP_MS + LOOK_MS_MAX ? gap_ms : 0;
+    return g->last_turn_ms != 0 ? vxc_loop_gap_pause(g->last_turn_ms, now_ms, VXC_LEASE_PAUSE_MS)
+                                : 0;
 }
 
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *g, uint64_t session)

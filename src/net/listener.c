@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/fork.h"
+#include "base/limits.h"
+#include "base/loop_gap.h"
 #include "base/memory.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
@@ -13,7 +15,7 @@
 /* All clients connect at once after a failover, and a full backlog makes the node look unreachable.
  * The kernel limits it to net.core.somaxconn. */
 enum { BACKLOG = 16384 };
-enum { SWEEP_MS = 1000 };
+enum { SWEEP_MS = VXC_LISTENER_PAUSE_MS / 2 };
 
 static void refuse(struct vxc_listener *l);
 
@@ -71,7 +73,7 @@ void vxc_listener_sweep(struct vxc_listener *l)
     uint64_t now_ms = vxc_loop_now_ms(l->loop);
     struct vxc_conn *next;
 
-    bool late = now_ms - l->swept_ms > 2 * SWEEP_MS;
+    bool late = vxc_loop_gap_pause(l->swept_ms, now_ms, VXC_LISTENER_PAUSE_MS) != 0;
 
     l->swept_ms = now_ms;
     if (late) {

@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "base/descriptor.h"
 #include "base/fork.h"
+#include "base/limits.h"
+#include "base/loop_gap.h"
 #include "base/memory.h"
 
 #include <stdbool.h>
@@ -19,9 +21,6 @@ struct source {
     void *data;
     struct source *next;
 };
-
-/* A wait that took so much longer than it was to: the process stood still. */
-enum { OVERSLEPT_MS = 100 };
 
 struct vxc_loop {
     uv_loop_t uv;
@@ -68,7 +67,8 @@ static void on_check(uv_check_t *check)
     struct vxc_loop *loop = check->data;
     uint64_t now_ms = uv_now(&loop->uv);
     bool overslept =
-        loop->wait_ms >= 0 && now_ms > loop->wait_began_ms + (uint64_t)loop->wait_ms + OVERSLEPT_MS;
+        loop->wait_ms >= 0 && vxc_loop_gap_pause(loop->wait_began_ms, now_ms,
+                                                 (uint64_t)loop->wait_ms + VXC_LOOP_PAUSE_MS) != 0;
 
     if (overslept && !loop->looked_again) {
         loop->looked_again = true;
