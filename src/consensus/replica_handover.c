@@ -218,7 +218,7 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
     }
     /* An impairment outlasts its symptom, but only a current symptom starts a transfer. */
     if (replica->handover.heir == 0 && replica->role == VXC_ENGINE_LEADER &&
-        replica->fitness.symptom_ms == now_ms) {
+        (replica->fitness.symptom_ms == now_ms || VXC_PLANTED(handover_after_recovery))) {
         begin_handover(replica, now_ms);
     }
     if (replica->handover.heir != 0) {

@@ -361,6 +361,16 @@ static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
     put(&c, primary(&c), "k", "v");
 }
 
+static void a_primary_that_has_just_recovered_keeps_its_role(void **state)
+{
+    (void)state;
+    disks[first].is_full = true;
+    turns(&c, 4 * SECOND / 10);
+    disks[first].is_full = false;
+    turns(&c, SECOND);
+    assert_int_equal(elections(), 0);
+}
+
 static void a_full_primary_rejects_writes_only_if_it_cannot_hand_over(void **state)
 {
     const struct vxc_command write = {.op = VXC_OP_MAP_PUT, .name = vxc_slice("m", 1)};
@@ -633,6 +643,7 @@ int main(void)
         TEST(a_slow_link_hands_over_to_members_that_have_just_recovered),
         cmocka_unit_test(the_delay_of_an_entry_includes_its_wait_behind_another),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
+        TEST(a_primary_that_has_just_recovered_keeps_its_role),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
         TEST(the_role_avoids_a_member_with_an_apply_backlog),
         TEST(the_role_avoids_a_member_that_is_stopping),
