@@ -1,5 +1,6 @@
 #include "consensus/handover.h"
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/order.h"
 #include "base/planted.h"
@@ -198,8 +199,8 @@ uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts)
                              previous->age_ms < previous->hold_ms * VXC_HANDOVER_QUIET_TIMES &&
                              !VXC_PLANTED(handover_hold_off_is_constant);
 
-    return is_repeated ? vxc_min_u64(2 * previous->hold_ms, VXC_HANDOVER_HOLD_MS_MAX)
-                       : VXC_HANDOVER_HOLD_MS_MIN;
+    return vxc_backoff_next(VXC_HANDOVER_HOLD_MS_MIN, VXC_HANDOVER_HOLD_MS_MAX,
+                            is_repeated ? previous->hold_ms : 0);
 }
 
 bool vxc_handover_can_provide_space(const struct vxc_handover_facts *facts)
