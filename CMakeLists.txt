@@ -147,7 +147,7 @@ endfunction()
 
 set(folders src/base src/wire src/tls src/client)
 if(VXC_NODE)
-    list(APPEND folders storage/disk storage/log storage/state storage/image src/fsm src/consensus
+    list(APPEND folders storage/disk storage/log storage/state storage/snapshot src/fsm src/consensus
         src/net src/cluster src/gateway src/node)
 endif()
 if(VXC_TOOLS)

@@ -1,7 +1,11 @@
 # Things that know nothing of the product: errors, checks, bytes, time, checksums.
 vxc_layer(base
-    SOURCES backoff.c base64.c budget.c bytes.c catalogue.c check.c clock.c crc.c decimal.c descriptor.c duration.c
-        duty_cycle.c edit_distance.c endpoint.c episode.c error.c fork.c histogram.c json_string.c json_view.c
-        log_json.c log_stderr.c logger.c lookup.c machine.c memory.c memory_limit.c operation.c path.c peak.c process.c
-        recent.c say.c settings.c site.c size.c socket_error.c thread.c unicode.c version.c
+    SOURCES budget.c bytes.c catalogue.c check.c crc.c error.c memory.c operation.c process.c site.c version.c
+        log/async_output.c log/json.c log/logger.c log/recent.c log/stderr.c
+        stats/histogram.c stats/peak.c
+        system/clock.c system/descriptor.c system/fork.c system/lookup.c system/memory_limit.c system/memory_usage.c
+        system/path.c system/socket_error.c system/thread.c
+        text/base64.c text/decimal.c text/duration.c text/edit_distance.c text/endpoint.c text/json_string.c
+        text/json_view.c text/settings.c text/size.c text/unicode.c
+        timing/backoff.c timing/duty_cycle.c timing/episode.c
     LINK PkgConfig::DEFLATE Threads::Threads)

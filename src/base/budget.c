@@ -1,8 +1,8 @@
 #include "base/budget.h"
 
 #include "base/limits.h"
-#include "base/memory_limit.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/memory_limit.h"
 
 /* A part of the memory, within its bounds: the least with which everything that is allowed still
  * works, one message of the largest size included, and the most that is of use. */

@@ -1,7 +1,7 @@
 #include "check.h"
 
+#include "base/log/async_output.h"
 #include "limits.h"
-#include "say.h"
 
 #include <execinfo.h>
 #include <pthread.h>

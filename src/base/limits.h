@@ -405,7 +405,7 @@
 #define VXC_USER_TOKENS_MAX    4u   /* a new one is given out while the old ones still count */
 #define VXC_TOKEN_SECRET_SIZE  43u  /* characters: 32 random bytes in base64, without its end */
 
-/* Tenant limits (src/fsm/limit.h). They are resident, and so are the names in them. */
+/* Tenant limits (src/fsm/tenants/limit.h). They are resident, and so are the names in them. */
 #define VXC_TENANT_LIMITS_MAX     (3u * VXC_USERS_MAX) /* two per user, and one namespace each */
 #define VXC_LIMITED_NAME_SIZE_MAX VXC_USER_SIZE_MAX    /* bytes; no grant names a longer one */
 /* Bytes that an item counts beyond its data: about what a row adds. Part of state format 3. */

@@ -3,7 +3,7 @@
 #ifndef VXC_BASE_OPERATION_H
 #define VXC_BASE_OPERATION_H
 
-#include "base/right.h"
+#include "base/permission.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,10 @@
 # The client of a cluster: an I/O-free core, and what drives it over a socket, with or without a thread.
 vxc_layer(client
-    SOURCES calls.c client.c core.c core_denial.c core_held.c core_hello.c core_input.c core_invariant.c
-        core_lease.c core_lock.c core_output.c core_renewal.c core_send.c core_session.c core_time.c
-        core_waiter.c core_window.c denial.c driver.c endpoint.c
-        epoch.c identity.c keeper.c kept.c parking.c path_check.c redirect.c reply.c reply_copy.c
-        request.c router.c scout.c self.c socket.c token_file.c tunnel.c
+    SOURCES calls.c client.c driver.c keepalive.c self.c
+        auth/denial.c auth/identity.c auth/token_file.c
+        connection/endpoint.c connection/epoch.c connection/parking.c connection/path_check.c connection/probe.c
+        connection/redirect.c connection/router.c connection/search_pool.c connection/socket.c connection/tls.c
+        core/core.c core/denial.c core/held.c core/hello.c core/input.c core/invariant.c core/lease.c core/lock.c
+        core/output.c core/renewal.c core/send.c core/session.c core/time.c core/waiter.c core/window.c
+        payload/reply.c payload/reply_copy.c payload/request.c
     LINK vxc_wire vxc_tls vxc_base Threads::Threads)

@@ -4,9 +4,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "client/levels.h"
-#include "client/payload.h"
-#include "client/pin.h"
+#include "client/auth/levels.h"
+#include "client/connection/pin.h"
+#include "client/payload/payload.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* What client.c, socket.c and driver.c share; nobody else includes this.
  *
  * client.c has the public functions, socket.c the socket, driver.c the question who drives,
- * keeper.c the thread that does when nobody else does and a session is to be kept. All
+ * keepalive.c the thread that does when nobody else does and a session is to be kept. All
  * of a client is guarded by its one lock, which is given away while a callback runs or the driver
  * sleeps. Exactly one thread at a time has the driver's role: it alone opens, closes and reads the
  * connection and lets time pass in the core, so callbacks come one after the other. Other threads
@@ -10,14 +10,14 @@
 #ifndef VXC_CLIENT_CLIENT_INTERNAL_H
 #define VXC_CLIENT_CLIENT_INTERNAL_H
 
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/lookup.h"
-#include "client/core.h"
+#include "base/system/clock.h"
+#include "base/system/lookup.h"
+#include "client/auth/token_file.h"
+#include "client/connection/router.h"
+#include "client/core/core.h"
 #include "client/failure.h"
-#include "client/router.h"
 #include "client/self.h"
-#include "client/token_file.h"
 #include "tls/context.h"
 
 #include <pthread.h>
@@ -36,7 +36,7 @@ struct waiter {
 
 TAILQ_HEAD(waiter_list, waiter);
 
-/* The thread that keeps a session alive (keeper.c). */
+/* The thread that keeps a session alive (keepalive.c). */
 struct vxc_keeper {
     _Atomic pid_t pid; /* of the process that has it; 0 = it was not started */
     pthread_t thread;
@@ -48,7 +48,7 @@ struct vxc_keeper {
     bool ends;
 };
 
-/* Parallel connections that look for the primary (scout.c). */
+/* Parallel connections that look for the primary (connection/probe.c). */
 struct vxc_scouts {
     bool active;
     bool following; /* the current connection attempt goes to a node that a scout reported */
@@ -65,7 +65,7 @@ struct vxc_parking {
     uint64_t checked_ms;            /* when all were last seen open */
 };
 
-/* A connection that waits for the next attempt at its address (kept.c). */
+/* A connection that waits for the next attempt at its address (connection/search_pool.c). */
 struct vxc_kept_connection {
     struct vxc_endpoint endpoint;
     union vxc_address address;
@@ -220,7 +220,7 @@ int vxc_client_need_session(struct vxc_client *client);
 int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
                             struct vxc_client **scout);
 
-/* ---- scout.c; the lock is held ---- */
+/* ---- connection/probe.c; the lock is held ---- */
 
 /* Starts, drives and stops the scouts. Returns the endpoint of a usable node that one has found, or
  * NULL. */
@@ -244,7 +244,7 @@ uint64_t vxc_parking_due_ms(const struct vxc_client *client); /* UINT64_MAX = ne
 void vxc_parking_check(struct vxc_client *client);
 void vxc_parking_close(struct vxc_client *client); /* all, without reporting it */
 
-/* ---- kept.c; the lock is held ---- */
+/* ---- connection/search_pool.c; the lock is held ---- */
 
 /* Call it before the connection is dropped with this code. True: it has taken over client->fd and
  * the TLS stream. */
@@ -281,7 +281,7 @@ const char *vxc_socket_waits_for(const struct vxc_client *client);
 /* When the driver has something to do although nothing arrives; UINT64_MAX = never. */
 uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 
-/* ---- tunnel.c; the lock is held ---- */
+/* ---- connection/tls.c; the lock is held ---- */
 
 /* Reads the folder and takes it for the connections to come; NULL or "" = clear text. VXC_EINVAL,
  * VXC_ENOMEM: client->error says why, and nothing has changed. */
@@ -336,7 +336,7 @@ void vxc_waiter_deinit(struct waiter *waiter);
 void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms);
 void vxc_driver_done(struct waiter *waiter);
 
-/* ---- keeper.c; the lock is held, but for init and deinit ---- */
+/* ---- keepalive.c; the lock is held, but for init and deinit ---- */
 
 void vxc_keeper_init(struct vxc_client *client);
 void vxc_keeper_deinit(struct vxc_client *client);

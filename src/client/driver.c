@@ -3,7 +3,7 @@
 #include "client/client_internal.h"
 
 #include "base/check.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,9 +1,8 @@
 # The members of a cluster: their connections, the handshake that proves the secret, and images on their way.
 vxc_layer(cluster
-    SOURCES address.c cluster.c cluster_address.c cluster_admission.c cluster_handshake.c cluster_identity.c
-        cluster_message.c cluster_message_site.c cluster_site.c cluster_spec.c cluster_trust.c
-        cluster_wan.c compression.c fetch.c link.c link_traffic.c pace.c peer.c proof.c secret.c
-        snapshot.c source.c supply.c
-        discovery/channel.c discovery/discovery.c discovery/enrollment.c discovery/formation.c
-        discovery/record.c
-    LINK vxc_net vxc_wire vxc_consensus vxc_fsm vxc_image vxc_base PkgConfig::CRYPTO PkgConfig::LZ4)
+    SOURCES address.c cluster.c cluster_address.c cluster_handshake.c cluster_identity.c cluster_members.c
+        cluster_message.c cluster_message_site.c cluster_site.c cluster_spec.c cluster_trust.c cluster_wan.c
+        compression.c link.c link_traffic.c peer.c proof.c secret.c
+        discovery/channel.c discovery/discovery.c discovery/enrollment.c discovery/formation.c discovery/record.c
+        snapshot/fetch.c snapshot/jobs.c snapshot/sender.c snapshot/source.c snapshot/throttle.c
+    LINK vxc_net vxc_wire vxc_consensus vxc_fsm vxc_snapshot vxc_base PkgConfig::CRYPTO PkgConfig::LZ4)

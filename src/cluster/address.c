@@ -1,5 +1,5 @@
 /* Addresses of members, as text. */
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
 
 #include <inttypes.h>

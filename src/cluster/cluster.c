@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "cluster/cluster_internal.h"
 
 enum { LOOK_MS = 100 }; /* how often configuration and member table are looked at */

@@ -41,11 +41,11 @@
 #define VXC_CLUSTER_CLUSTER_H
 
 #include "base/bytes.h"
-#include "base/clock.h"
-#include "base/endpoint.h"
 #include "base/error.h"
-#include "base/logger.h"
-#include "consensus/replica.h"
+#include "base/log/logger.h"
+#include "base/system/clock.h"
+#include "base/text/endpoint.h"
+#include "consensus/replica/replica.h"
 #include "fsm/fsm.h"
 #include "net/listener.h"
 

@@ -20,7 +20,7 @@
  * What leads there is news for everybody: it is passed on (peer_members), and the primary writes it
  * into the member table.
  */
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
 
 #include <arpa/inet.h>

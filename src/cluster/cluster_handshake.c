@@ -12,7 +12,7 @@
  * it may not take part any more.
  */
 #include "base/check.h"
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
 
 #include <stdio.h>

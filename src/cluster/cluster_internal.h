@@ -6,7 +6,7 @@
  *   link_traffic.c       what an open connection carries
  *   cluster_handshake.c  how both sides of a connection prove who they are (by proof.h, secret.h)
  *   cluster_trust.c      which connections a node without a secret accepts
- *   cluster_admission.c  who may take part, and what the primary writes into the table of members
+ *   cluster_members.c  who may take part, and what the primary writes into the table of members
  *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
  *   address.c            addresses as text
  *   cluster_address.c    where each member is
@@ -320,7 +320,7 @@ bool vxc_link_may_stop_node(const struct link *link);
 /* Logs an incoming link that ends before its proof. */
 void vxc_link_log_unproved(const struct link *link, int code);
 
-/* ---- cluster_admission.c ---- */
+/* ---- cluster_members.c ---- */
 
 /* May a node that has proved to know the secret take part as who it says it is? 0; VXC_EFOREIGN:
  * never again; else not now. The text says why and what to do. Of an outgoing link the last index

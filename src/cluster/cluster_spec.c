@@ -8,7 +8,7 @@
  */
 #include "cluster/cluster.h"
 
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* Which peers are in other sites, and how the connections to them differ. */
-#include "base/order.h"
+#include "base/minmax.h"
 #include "cluster/cluster_internal.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* A link is one connection between two nodes: how it begins, opens and ends. */
 #include "base/check.h"
-#include "base/endpoint.h"
 #include "base/memory.h"
+#include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
 #include "net/dial.h"
 #include "tls/stream.h"

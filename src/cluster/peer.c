@@ -1,6 +1,6 @@
 /* The peers of a node: the other members, and the addresses at which one may be. */
-#include "base/backoff.h"
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
+#include "base/timing/backoff.h"
 #include "cluster/cluster_internal.h"
 
 #include <string.h>

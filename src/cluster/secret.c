@@ -1,7 +1,7 @@
 #include "cluster/secret.h"
 
 #include "base/limits.h"
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>

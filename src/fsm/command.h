@@ -102,7 +102,7 @@ struct vxc_lock_fence {
 
 struct vxc_command {
     uint16_t op;
-    bool is_ordered;       /* it must not pass an earlier sequence (sessions/session_reply.h) */
+    bool is_ordered;       /* it must not pass an earlier sequence (sessions/reply.h) */
     uint64_t flags;        /* enum vxc_command_flags */
     uint64_t namespace_id; /* 0 = the default namespace, which always exists */
     uint64_t session;      /* 0 = none */

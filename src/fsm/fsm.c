@@ -4,14 +4,14 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
-#include "fsm/deadline.h"
-#include "fsm/dump.h"
-#include "fsm/expired.h"
+#include "fsm/expiry/deadline.h"
+#include "fsm/expiry/expired.h"
+#include "fsm/expiry/horizon.h"
+#include "fsm/expiry/mark.h"
 #include "fsm/format.h"
-#include "fsm/horizon.h"
-#include "fsm/mark.h"
+#include "fsm/inspect/dump.h"
 #include "fsm/memory.h"
 #include "fsm/meta.h"
 #include "fsm/objects/element.h"
@@ -19,7 +19,7 @@
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/state.h"
 #include "fsm/task.h"
-#include "fsm/usage.h"
+#include "fsm/tenants/usage.h"
 
 /* ---- birth and death ---- */
 

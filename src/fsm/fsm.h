@@ -30,8 +30,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "fsm/command.h"
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 #include "fsm/prefetch.h"
 
 #include "base/planted.h"
-#include "fsm/expiry.h"
+#include "fsm/expiry/expiry.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"

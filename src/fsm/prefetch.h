@@ -1,7 +1,7 @@
 /* Prefetching: reading the rows of a command from the disk in steps, before it runs as a whole.
  *
  * It changes nothing but the caches, so members need not agree on it. While reads do not stall
- * (storage/state/stall.h), it reads only a sample of the rows, in order to notice when they do. */
+ * (storage/state/table/stall.h), it reads only a sample of the rows, in order to notice when they do. */
 #ifndef VXC_FSM_PREFETCH_H
 #define VXC_FSM_PREFETCH_H
 

@@ -4,7 +4,7 @@
 #ifndef VXC_FSM_PREFETCH_STEP_H
 #define VXC_FSM_PREFETCH_STEP_H
 
-#include "fsm/deadline.h"
+#include "fsm/expiry/deadline.h"
 
 struct vxc_prefetch_step {
     struct vxc_fsm *fsm;

@@ -46,29 +46,29 @@
 #define VXC_FSM_STATE_H
 
 #include "fsm/command.h"
+#include "fsm/expiry/reclaim.h"
 #include "fsm/fsm.h"
 #include "fsm/prefetch.h"
-#include "fsm/reclaim.h"
-#include "storage/state/table.h"
+#include "storage/state/table/table.h"
 
 #include <sys/queue.h>
 
 struct vxc_object_cache;    /* src/fsm/objects/object.c */
 struct vxc_session_set;     /* src/fsm/sessions/session.c */
-struct vxc_watch_set;       /* src/fsm/sessions/watch.c */
-struct vxc_node_registry;   /* src/fsm/sessions/node_registry.c; made and freed with the sessions */
-struct vxc_cluster_members; /* src/fsm/member.c */
+struct vxc_watch_set;       /* src/fsm/events/watch.c */
+struct vxc_node_registry;   /* src/fsm/registry/node_registry.c; made and freed with the sessions */
+struct vxc_cluster_members; /* src/fsm/cluster/member.c */
 struct vxc_state_syncs;     /* src/fsm/state_sync.c */
-struct vxc_intended;        /* src/fsm/intended.h */
-struct vxc_sites;           /* src/fsm/site.c */
-struct vxc_users;           /* src/fsm/user.c */
-struct vxc_limits;          /* src/fsm/limit.c */
-struct vxc_expired;         /* src/fsm/expired.c */
-struct vxc_marks;           /* src/fsm/mark.h */
-struct vxc_address_edit;    /* src/fsm/sessions/address.h */
+struct vxc_intended;        /* src/fsm/cluster/intended.h */
+struct vxc_sites;           /* src/fsm/cluster/site.c */
+struct vxc_users;           /* src/fsm/tenants/user.c */
+struct vxc_limits;          /* src/fsm/tenants/limit.c */
+struct vxc_expired;         /* src/fsm/expiry/expired.c */
+struct vxc_marks;           /* src/fsm/expiry/mark.h */
+struct vxc_address_edit;    /* src/fsm/registry/address.h */
 struct vxc_task;            /* src/fsm/task.h */
-struct vxc_watch;           /* src/fsm/sessions/watch_internal.h */
-struct vxc_subscriber;      /* src/fsm/feed.h */
+struct vxc_watch;           /* src/fsm/events/watch_internal.h */
+struct vxc_subscriber;      /* src/fsm/events/feed.h */
 
 /* Where the next page begins, opaque for clients: the byte 1, then the tail of the last row's
  * key. */

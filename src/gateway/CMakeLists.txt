@@ -1,7 +1,12 @@
 # The clients of a node: their requests in order, their sessions, and the events that they are told.
 vxc_layer(gateway
-    SOURCES audit.c audit_denial.c audit_field.c cold.c fairness.c
-        backlog.c caller.c connection_list.c delivery.c gateway.c guest.c identity.c lease.c legacy.c limit.c membership.c
-        namespace.c node_start.c order.c push.c reach.c read.c record.c renewal.c reply.c revocation.c right.c
-        gateway_invariant.c route.c session.c site.c slow.c sync.c topology.c
+    SOURCES gateway.c invariant.c
+        audit/audit.c audit/denial.c audit/field.c
+        auth/guest.c auth/identity.c auth/limit.c auth/permission.c auth/revocation.c
+        events/backlog.c events/delivery.c events/push.c events/topology.c
+        requests/connection_list.c requests/legacy.c requests/membership.c requests/read.c requests/record.c
+        requests/reply.c requests/route.c requests/site.c requests/sync.c
+        scheduling/caller.c scheduling/cold.c scheduling/fairness.c scheduling/slow.c
+        sessions/lease.c sessions/namespace.c sessions/node_start.c sessions/order.c sessions/reach.c sessions/renewal.c
+        sessions/session.c
     LINK vxc_cluster vxc_net vxc_wire vxc_consensus vxc_fsm vxc_base)

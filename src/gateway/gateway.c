@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/format.h"
-#include "fsm/user.h"
-#include "gateway/gateway_internal.h"
+#include "fsm/tenants/user.h"
+#include "gateway/internal.h"
 
 #include <string.h>
 

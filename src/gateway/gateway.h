@@ -27,7 +27,7 @@
  *   route.c       message → command             push.c        event → frame
  *   reply.c       result → message              delivery.c    events and replies, in order
  *   legacy.c      kinds 1–74                    sync.c        kind 73
- *   identity.c    who asks                      right.c       and may he?
+ *   identity.c    who asks                      auth/permission.c       and may he?
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
  *   backlog.c     watchers that fall behind     revocation.c  changes of users
  *   limit.c       tenant limits                 site.c        switchover and failover
@@ -39,12 +39,12 @@
 #define VXC_GATEWAY_GATEWAY_H
 
 #include "base/budget.h"
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/latency.h"
-#include "base/logger.h"
-#include "cluster/snapshot.h"
-#include "consensus/replica.h"
+#include "base/log/logger.h"
+#include "base/stats/latency.h"
+#include "base/system/clock.h"
+#include "cluster/snapshot/jobs.h"
+#include "consensus/replica/replica.h"
 #include "fsm/fsm.h"
 #include "net/conn.h"
 #include "wire/message.h"

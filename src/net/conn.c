@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "base/fork.h"
 #include "base/memory.h"
-#include "base/socket_error.h"
+#include "base/system/fork.h"
+#include "base/system/socket_error.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 

@@ -3,8 +3,8 @@
 #define VXC_NET_CONN_INTERNAL_H
 
 #include "net/conn.h"
+#include "net/handshake_worker.h"
 #include "net/listener.h"
-#include "net/shaker.h"
 
 #include <sys/queue.h>
 #include <uv.h>

@@ -1,7 +1,7 @@
 /* What a connection receives: frames handed out in place, the rest kept. */
 #include "base/check.h"
 #include "base/error.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 

@@ -4,7 +4,7 @@
  * in slices, and the kernel's queue of unsent bytes is limited. A slice consists of whole frames,
  * or of one fragment of a larger frame. Nothing is copied.
  */
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "net/conn_internal.h"
 

@@ -1,7 +1,7 @@
 /* What a connection sends: gathered in a turn, written at its end. */
 #include "base/check.h"
 #include "base/error.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 

@@ -4,7 +4,7 @@
  *                   ▲     │ refused, and there is another address
  *                   └─ closing the handle, for a new one
  *
- * Each name has a thread of its own (base/lookup.h), so one whose name server is silent stands in
+ * Each name has a thread of its own (base/system/lookup.h), so one whose name server is silent stands in
  * no other's way. An attempt that is given up leaves it alone, and the next one hears what it
  * finds.
  *
@@ -12,10 +12,10 @@
  */
 #include "net/dial.h"
 
-#include "base/endpoint.h"
-#include "base/fork.h"
-#include "base/lookup.h"
 #include "base/memory.h"
+#include "base/system/fork.h"
+#include "base/system/lookup.h"
+#include "base/text/endpoint.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 

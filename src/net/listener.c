@@ -1,10 +1,10 @@
 #include "net/listener.h"
 
 #include "base/check.h"
-#include "base/fork.h"
 #include "base/limits.h"
-#include "base/loop_gap.h"
 #include "base/memory.h"
+#include "base/system/fork.h"
+#include "base/timing/loop_gap.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 

@@ -1,11 +1,11 @@
 #include "net/loop.h"
 
 #include "base/check.h"
-#include "base/descriptor.h"
-#include "base/fork.h"
 #include "base/limits.h"
-#include "base/loop_gap.h"
 #include "base/memory.h"
+#include "base/system/descriptor.h"
+#include "base/system/fork.h"
+#include "base/timing/loop_gap.h"
 
 #include <stdbool.h>
 #include <uv.h>

@@ -1,7 +1,7 @@
 /* Large buffers of a listener that wait for the next large reply. */
 #include "net/conn_internal.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 /* Bytes of an emptied buffer that stays with its connection. Connections share KEEP_TOTAL_MAX, so
  * that a burst of events to thousands of them leaves no memory behind. */

@@ -1,5 +1,5 @@
 /* Warnings about --require-auth that depend on whether the state has users. */
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 #include "node/node_internal.h"
 
 void vxc_node_warn_of_access(struct vxc_node *n)

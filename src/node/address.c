@@ -9,7 +9,7 @@
  * default route. That is a guess, and gives way to what the members say that have reached it
  * (cluster/cluster_address.c).
  */
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "node/node_internal.h"
 
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
 /* Creates the gateway, the replica, the listener and the cluster of a node, and connects them. */
-#include "base/endpoint.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/text/endpoint.h"
 #include "cluster/secret.h"
 #include "node/data/lost_writes.h"
 #include "node/data/state_format.h"

@@ -5,11 +5,11 @@
  * process is the node's alone, watches the process. Near the limit it halves the cache and
  * returns free pages to the system, and it lets the cache grow back while there is room. */
 #include "base/memory.h"
-#include "base/duty_cycle.h"
-#include "base/machine.h"
-#include "base/memory_limit.h"
-#include "base/order.h"
-#include "fsm/history.h"
+#include "base/minmax.h"
+#include "base/system/memory_limit.h"
+#include "base/system/memory_usage.h"
+#include "base/timing/duty_cycle.h"
+#include "fsm/events/history.h"
 #include "node/node_internal.h"
 
 #include <inttypes.h>

@@ -14,12 +14,12 @@
 #include <stdatomic.h>
 
 #include "base/budget.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "cluster/cluster.h"
-#include "cluster/fetch.h"
-#include "cluster/snapshot.h"
-#include "cluster/supply.h"
-#include "consensus/replica.h"
+#include "cluster/snapshot/fetch.h"
+#include "cluster/snapshot/jobs.h"
+#include "cluster/snapshot/sender.h"
+#include "consensus/replica/replica.h"
 #include "gateway/gateway.h"
 #include "net/listener.h"
 #include "net/loop.h"

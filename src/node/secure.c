@@ -1,6 +1,6 @@
 /* TLS of a node: its files, looked at again each minute and when somebody asks. */
-#include "base/endpoint.h"
 #include "base/limits.h"
+#include "base/text/endpoint.h"
 #include "node/diagnosis/thresholds.h"
 #include "node/node_internal.h"
 #include "tls/context.h"

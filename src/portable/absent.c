@@ -1,14 +1,14 @@
-/* The parts of vxcd that the portable node lacks. surroundings.c refuses the options that need
+/* The parts of vxcd that the portable node lacks. process_setup.c refuses the options that need
  * them, so only the functions that every node calls can be reached. */
 #include "base/check.h"
-#include "base/lookup.h"
+#include "base/system/lookup.h"
 #include "net/conn_internal.h"
 #include "net/dial.h"
 #include "node/backup/backup.h"
-#include "storage/image/destination.h"
-#include "storage/image/owner.h"
-#include "storage/image/unnamed.h"
 #include "storage/log/log_io.h"
+#include "storage/snapshot/destination.h"
+#include "storage/snapshot/owner.h"
+#include "storage/snapshot/unnamed.h"
 #include "storage/state/verify.h"
 #include "tls/stream.h"
 #include "tools/vxcd/admin/admin.h"

@@ -1,7 +1,7 @@
 #include "portable/events.h"
 
 #include "base/check.h"
-#include "base/fork.h"
+#include "base/system/fork.h"
 #include "portable/host.h"
 
 #include <poll.h>

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "portable/host.h"
 #include "storage/state/lmdb/lock_guard.h"
-#include "storage/state/store.h"
+#include "storage/state/store/store.h"
 
 #include <sys/file.h>
 

@@ -1,5 +1,5 @@
 /* Time, randomness, signals and the other properties of the process. */
-#include "base/fork.h"
+#include "base/system/fork.h"
 #include "portable/host.h"
 
 int vxc_host_result(int result)
@@ -75,7 +75,7 @@ const char *sigabbrev_np(int number)
                                : "TERM";
 }
 
-/* ---- base/fork.h, in a process that never forks ---- */
+/* ---- base/system/fork.h, in a process that never forks ---- */
 
 int vxc_fork_safe_socket(int family)
 {

@@ -1,6 +1,6 @@
 /* An iteration has libuv's phases: idle, prepare, I/O, check, close, timers. */
 #include "base/check.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "portable/events.h"
 #include "portable/host.h"
 

@@ -1,7 +1,7 @@
 #include "tls/tls_internal.h"
 
 #include "base/memory.h"
-#include "base/path.h"
+#include "base/system/path.h"
 
 #include <errno.h>
 #include <openssl/err.h>

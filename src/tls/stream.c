@@ -1,8 +1,8 @@
 #include "tls/stream.h"
 
 #include "base/check.h"
-#include "base/endpoint.h"
 #include "base/memory.h"
+#include "base/text/endpoint.h"
 #include "tls/hello.h"
 #include "tls/tls_internal.h"
 

@@ -1,7 +1,7 @@
 #include "storage/disk/capacity.h"
 
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <sys/statvfs.h>
 

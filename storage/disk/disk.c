@@ -1,12 +1,12 @@
 #include "storage/disk/disk.h"
 
-#include "base/duty_cycle.h"
 #include "base/error.h"
-#include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/memory_limit.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/fork.h"
+#include "base/system/memory_limit.h"
+#include "base/timing/duty_cycle.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,9 +2,9 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/memory_limit.h"
-#include "base/order.h"
-#include "storage/disk/prefetch.h"
+#include "base/minmax.h"
+#include "base/system/memory_limit.h"
+#include "storage/disk/cache_advice.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "storage/disk/sweep.h"
 
-#include "base/order.h"
-#include "storage/disk/prefetch.h"
+#include "base/minmax.h"
+#include "storage/disk/cache_advice.h"
 
 #include <stdlib.h>
 

@@ -31,7 +31,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/latency.h"
+#include "base/stats/latency.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,8 +6,8 @@
  */
 #include "storage/log/log_internal.h"
 
-#include "base/clock.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
 #include "storage/disk/capacity.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
  *   log_spare.c    the next segment: a new file or a recycled one
  *   log_growth.c   the size of that segment
  *   log_read.c     entries back from disk
- *   log_prefetch.c the same in the background
+ *   log_background_read.c the same in the background
  *   log_invariant.c what holds between calls
  *
  * A unit's life: OPEN (entries are added) → ISSUED (placed, header written, in flight) → durable
@@ -18,13 +18,13 @@
 #ifndef VXC_STORAGE_LOG_LOG_INTERNAL_H
 #define VXC_STORAGE_LOG_LOG_INTERNAL_H
 
-#include "base/peak.h"
+#include "base/stats/peak.h"
 #include "storage/disk/pair.h"
 #include "storage/log/log.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_index.h"
 #include "storage/log/log_io.h"
-#include "storage/log/log_keeper.h"
+#include "storage/log/log_segment_worker.h"
 
 #include <pthread.h>
 
@@ -301,7 +301,7 @@ void log_read_reset(struct vxc_log *log); /* forgets the window (truncation, dro
 void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset);
 void log_read_deinit(struct vxc_log *log);
 
-/* ---- log_prefetch.c ---- */
+/* ---- log_background_read.c ---- */
 /* These bytes of a segment, if a window has them; else NULL. */
 const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, uint64_t offset,
                                  size_t size);

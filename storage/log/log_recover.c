@@ -23,7 +23,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "storage/disk/disk.h"
 #include "storage/log/log_pending.h"

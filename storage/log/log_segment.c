@@ -8,9 +8,9 @@
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
 #include "storage/disk/disk.h"
 
 #include <errno.h>

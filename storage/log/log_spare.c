@@ -24,7 +24,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "storage/disk/disk.h"
 #include "storage/log/log_pending.h"
 

@@ -1,8 +1,8 @@
 #include "storage/state/compact_copy.h"
 
-#include "base/fork.h"
-#include "base/thread.h"
-#include "storage/state/store_internal.h"
+#include "base/system/fork.h"
+#include "base/system/thread.h"
+#include "storage/state/store/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* LMDB's compact copy of a state as a stream of bytes: the live pages in key order, which speeds up
- * the scans after a compaction. Snapshots use store_copy.h.
+ * the scans after a compaction. Snapshots use store/copy.h.
  *
  * LMDB writes the copy into a pipe on a separate thread, so the reader controls its speed and
  * destination, and can cancel it. The copy's read transaction pins pages until the end.
@@ -9,7 +9,7 @@
 #ifndef VXC_STORAGE_STATE_COMPACT_COPY_H
 #define VXC_STORAGE_STATE_COMPACT_COPY_H
 
-#include "storage/state/store.h"
+#include "storage/state/store/store.h"
 
 #include <pthread.h>
 

@@ -2,7 +2,7 @@
 
 #include "base/memory.h"
 #include "storage/state/lmdb/pages.h"
-#include "storage/state/store_internal.h"
+#include "storage/state/store/internal.h"
 #include "storage/state/verify.h"
 
 #include <errno.h>

@@ -1,12 +1,12 @@
 #include "storage/state/read_ahead.h"
 
 #include "base/memory.h"
-#include "base/order.h"
-#include "storage/disk/prefetch.h"
+#include "base/minmax.h"
+#include "storage/disk/cache_advice.h"
 #include "storage/state/lmdb/map.h"
 #include "storage/state/lmdb/pages.h"
 #include "storage/state/lmdb/usage.h"
-#include "storage/state/stall.h"
+#include "storage/state/table/stall.h"
 
 enum {
     REGION_BYTES = 256 * 1024, /* one I/O operation on common cloud volumes */

@@ -1,7 +1,7 @@
 #include "storage/state/verify.h"
 
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "storage/disk/prefetch.h"
+#include "storage/disk/cache_advice.h"
 #include "storage/state/lmdb/page_copy.h"
-#include "storage/state/store_internal.h"
+#include "storage/state/store/internal.h"
 
 /* ---- in the child: the sums ---- */
 

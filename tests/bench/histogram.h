@@ -2,7 +2,7 @@
 #ifndef VXC_TESTS_BENCH_HISTOGRAM_H
 #define VXC_TESTS_BENCH_HISTOGRAM_H
 
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
  * Values are random, which is the worst case for compression. A put is skipped and counted if its
  * client already has the maximum number of requests in flight.
  */
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "histogram.h"
 
 #include <vxc/client.h>

@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 #include "storage/state/verify.h"
 
 enum { VALUE_SIZE = 64, KEY_SIZE = 32, CHUNK = 4096 };

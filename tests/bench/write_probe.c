@@ -8,7 +8,7 @@
  * one whose answer was lost is sent again and takes effect once. If the session expires, as in a
  * site failover, the next write opens a new one. Goes on until its output is closed or it is ended.
  */
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 #include <vxc/client.h>
 

@@ -179,7 +179,7 @@ saves_both_statuses() { # ARCHIVE
     exits 0 vxc debug --data "$directory" files.tar.gz
     opened files.tar.gz
     has_no_word
-    # A name that appears here belongs in tools/vxc/debug/debug_files.c.
+    # A name that appears here belongs in tools/vxc/debug/files.c.
     diff /dev/null <(comm -23 <(sort names) <(awk '{ print $NF }' opened/files.txt | sort))
 }
 
@@ -193,6 +193,6 @@ saves_both_statuses() { # ARCHIVE
     done <names >expected
     exits 0 vxc debug fields.tar.gz
     opened fields.tar.gz
-    # A field that differs belongs in tools/vxc/debug/debug_log.c, or in the list above.
+    # A field that differs belongs in tools/vxc/debug/log.c, or in the list above.
     diff expected <(sed -n 's/.* info probe //p' opened/log.txt)
 }

@@ -2,7 +2,7 @@
  * Read twice: as they are, and with the checksum put right, so that what lies behind it is
  * reached. */
 #include "base/crc.h"
-#include "storage/log/beginning.h"
+#include "storage/log/restore_entry.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -8,9 +8,9 @@
  * payload. `which` 0 makes the request id 0, n that of the n-th request which the core has sent and
  * nobody has answered, 200 and more a small number that may be one not sent yet. */
 #include "base/check.h"
-#include "client/core.h"
-#include "client/payload.h"
-#include "client/router.h"
+#include "client/connection/router.h"
+#include "client/core/core.h"
+#include "client/payload/payload.h"
 #include "wire/frame.h"
 
 #include <stdlib.h>

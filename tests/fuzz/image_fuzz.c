@@ -4,7 +4,7 @@
 #define _GNU_SOURCE /* memfd_create */
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "storage/image/image_read.h"
+#include "storage/snapshot/read.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Any bytes as the record of an install: refused, or what encoding it again gives. Read twice: as
  * they are, and with the checksum put right, so that what lies behind it is reached. */
 #include "base/crc.h"
-#include "storage/image/install.h"
+#include "storage/snapshot/install.h"
 
 #include <stdint.h>
 #include <stdlib.h>

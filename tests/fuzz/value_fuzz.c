@@ -1,7 +1,7 @@
 /* Any bytes as a stored value and as typed text: the display is bounded UTF-8, what claims to be
  * JSON is JSON, and every encoding is valid and stable. */
 #include "base/error.h"
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 #include "tools/inspect/value.h"
 #include "tools/inspect/value_json.h"
 

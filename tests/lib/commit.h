@@ -2,7 +2,7 @@
 #ifndef VXC_TESTS_LIB_COMMIT_H
 #define VXC_TESTS_LIB_COMMIT_H
 
-#include "storage/state/store.h"
+#include "storage/state/store/store.h"
 
 #include <stdlib.h>
 

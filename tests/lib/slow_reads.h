@@ -2,7 +2,7 @@
 #ifndef TESTS_LIB_SLOW_READS_H
 #define TESTS_LIB_SLOW_READS_H
 
-#include "storage/state/table.h"
+#include "storage/state/table/table.h"
 
 enum { SLOW_READ_US = 2000 };
 

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 static struct {
     pthread_mutex_t lock;

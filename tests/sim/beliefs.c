@@ -1,7 +1,7 @@
 #include "beliefs.h"
 
 #include "base/check.h"
-#include "client/core_internal.h"
+#include "client/core/internal.h"
 #include "witness.h"
 #include "world.h"
 

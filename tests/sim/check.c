@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/site.h"
 #include "beliefs.h"
-#include "client/core_internal.h"
+#include "client/core/internal.h"
 #include "deltas.h"
 #include "lag.h"
 #include "node/lifecycle/invariant.h"

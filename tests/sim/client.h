@@ -1,9 +1,9 @@
-/* Clients: the real core (src/client/core.h), with the world in place of sockets and time. */
+/* Clients: the real core (src/client/core/core.h), with the world in place of sockets and time. */
 #ifndef VXC_TESTS_SIM_CLIENT_H
 #define VXC_TESTS_SIM_CLIENT_H
 
-#include "client/core.h"
-#include "client/router.h"
+#include "client/connection/router.h"
+#include "client/core/core.h"
 #include "conn.h"
 #include "sim.h"
 #include "tcp.h"
@@ -38,9 +38,10 @@ struct client {
     struct {
         struct vxc_conn *conn; /* NULL = none */
         uint64_t sent_bytes;
-    } kept[SIM_NODES_MAX + 1]; /* during the search, as in src/client/kept.c; by node id */
-    unsigned peer_closes;      /* by the other side, that started the grace clock */
-    unsigned unread_closes;    /* that happened during the current pause */
+    } kept[SIM_NODES_MAX +
+           1]; /* during the search, as in src/client/connection/search_pool.c; by node id */
+    unsigned peer_closes;   /* by the other side, that started the grace clock */
+    unsigned unread_closes; /* that happened during the current pause */
 
     struct vxc_conn *conn; /* NULL: none */
     bool connecting;       /* the answer to the latest attempt is on its way */

@@ -1,7 +1,7 @@
 #include "cluster_time.h"
 
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "world.h"
 
 #include <inttypes.h>

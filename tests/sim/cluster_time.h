@@ -2,7 +2,7 @@
 #ifndef VXC_TESTS_SIM_CLUSTER_TIME_H
 #define VXC_TESTS_SIM_CLUSTER_TIME_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 #include "sim.h"
 
 struct node;

@@ -1,7 +1,7 @@
 #include "commits.h"
 
-#include "base/order.h"
-#include "consensus/replica_internal.h"
+#include "base/minmax.h"
+#include "consensus/replica/internal.h"
 #include "witness.h"
 #include "world.h"
 

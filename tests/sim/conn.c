@@ -1,8 +1,8 @@
 #include "conn.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/site.h"
-#include "base/socket_error.h"
+#include "base/system/socket_error.h"
 #include "deltas.h"
 #include "ordering.h"
 #include "world.h"

@@ -1,6 +1,6 @@
 #include "disk.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "files.h"
 #include "heap.h"
 #include "world.h"

@@ -1,6 +1,6 @@
 #include "epochs.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/site.h"
 #include "witness.h"
 #include "world.h"

@@ -1,7 +1,7 @@
 /* base/check.h for the simulator: where a process would end, a life of a node does. */
 #include "base/check.h"
 
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "world.h"
 
 #include <execinfo.h>

@@ -2,9 +2,9 @@
 
 #include "access/access.h"
 #include "base/check.h"
-#include "fsm/expiry.h"
-#include "fsm/reclaim.h"
-#include "fsm/site.h"
+#include "fsm/cluster/site.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
 #include "queues.h"
 #include "replay.h"
 #include "sites/sites.h"

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "files.h"
-#include "storage/image/install.h"
+#include "storage/snapshot/install.h"
 #include "world.h"
 
 #include <inttypes.h>

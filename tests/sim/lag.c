@@ -1,6 +1,6 @@
 #include "lag.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "witness.h"
 #include "world.h"
 

@@ -3,7 +3,7 @@
 #ifndef VXC_TESTS_SIM_MEMBERS_H
 #define VXC_TESTS_SIM_MEMBERS_H
 
-#include "consensus/configuration.h"
+#include "consensus/engine/configuration.h"
 #include "node.h"
 
 /* Asks for some change of the members, or for another primary. */

@@ -2,7 +2,7 @@
 #ifndef VXC_TESTS_SIM_NODE_H
 #define VXC_TESTS_SIM_NODE_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 #include "device.h"
 #include "disk.h"
 #include "gateway/gateway.h"

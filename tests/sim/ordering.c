@@ -1,7 +1,7 @@
 #include "ordering.h"
 
 #include "base/check.h"
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "fsm/state.h"
 #include "world.h"
 

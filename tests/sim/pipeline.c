@@ -1,8 +1,8 @@
 #include "pipeline.h"
 
 #include "base/check.h"
-#include "base/order.h"
-#include "consensus/admission.h"
+#include "base/minmax.h"
+#include "consensus/policy/admission.h"
 #include "ordering.h"
 #include "wire/message.h"
 #include "world.h"

@@ -2,7 +2,7 @@
 
 #include "base/site.h"
 #include "files.h"
-#include "fsm/replay.h"
+#include "fsm/offline/replay.h"
 #include "witness.h"
 #include "world.h"
 

@@ -1,4 +1,4 @@
-/* Point-in-time recovery (fsm/replay.h), with copies of the nodes' states as backups and the files
+/* Point-in-time recovery (fsm/offline/replay.h), with copies of the nodes' states as backups and the files
  * of a running node's log. It only observes, so it does not affect a seed's trace.
  *
  *   - A replay is refused if and only if the log has a gap, or the node has not applied the last

@@ -1,7 +1,7 @@
 #include "retention.h"
 
-#include "base/order.h"
-#include "consensus/replica_internal.h"
+#include "base/minmax.h"
+#include "consensus/replica/internal.h"
 #include "node.h"
 #include "world.h"
 

@@ -1,4 +1,4 @@
-/* Log retention (consensus/retention.h). In the workloads `data` and `sites`, some seeds retain log
+/* Log retention (consensus/policy/retention.h). In the workloads `data` and `sites`, some seeds retain log
  * and make backups. While a node's disk and its limit allow it, every compaction must keep:
  *
  *   - the entries since the node's last backup;

@@ -46,9 +46,9 @@
 #define VXC_TESTS_SIM_SIM_H
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
+#include "base/system/clock.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* The table's hash seed decides which rows are evicted, and therefore which reads stall. A node
  * draws it from the system, which would make each run of a simulator seed different. */
-#include "storage/state/table_internal.h"
+#include "storage/state/table/internal.h"
 
 __typeof__(vxc_index_init) __real_vxc_index_init, __wrap_vxc_index_init;
 

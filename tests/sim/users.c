@@ -1,7 +1,7 @@
 #include "users.h"
 
-#include "fsm/limit.h"
-#include "fsm/user.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/user.h"
 #include "witness.h"
 #include "world.h"
 

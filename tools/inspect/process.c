@@ -1,6 +1,6 @@
 #include "tools/inspect/process.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "tools/inspect/status_poll.h"
 
-#include "base/clock.h"
-#include "base/endpoint.h"
+#include "base/system/clock.h"
+#include "base/text/endpoint.h"
 #include "client/failure.h"
 
 #include <stdio.h>

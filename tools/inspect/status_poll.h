@@ -6,9 +6,9 @@
 #define VXC_TOOLS_INSPECT_STATUS_POLL_H
 
 #include "base/limits.h"
-#include "client/endpoint.h"
+#include "client/connection/endpoint.h"
+#include "client/connection/pin.h"
 #include "client/failure.h"
-#include "client/pin.h"
 #include "node/diagnosis/diagnosis.h"
 
 #include <jansson.h>

@@ -1,7 +1,7 @@
 #include "tools/inspect/value.h"
 
 #include "base/error.h"
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 #include "tools/inspect/value_json.h"
 #include "tools/inspect/value_session.h"
 

@@ -1,8 +1,8 @@
 #include "tools/inspect/value_json.h"
 
 #include "base/error.h"
-#include "base/json_view.h"
-#include "base/unicode.h"
+#include "base/text/json_view.h"
+#include "base/text/unicode.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 #include "tools/inspect/value_session.h"
 
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/json_string.h"
-#include "base/unicode.h"
+#include "base/system/clock.h"
+#include "base/text/json_string.h"
+#include "base/text/unicode.h"
 #include "tools/inspect/value_json.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* Certificates for TLS: made and shown without a server, and refused by one. */
-#include "base/clock.h"
-#include "fsm/user.h"
+#include "base/system/clock.h"
+#include "fsm/tenants/user.h"
 #include "tls/authority.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/kubernetes/provision.h"

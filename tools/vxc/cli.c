@@ -1,13 +1,13 @@
 #include "base/error.h"
 #include "base/limits.h"
-#include "base/size.h"
+#include "base/text/size.h"
 
 #include "tools/vxc/cli.h"
+#include "tools/vxc/connection/credentials.h"
+#include "tools/vxc/connection/installed.h"
+#include "tools/vxc/connection/local.h"
 #include "tools/vxc/context/context.h"
-#include "tools/vxc/credentials.h"
-#include "tools/vxc/installed.h"
-#include "tools/vxc/local.h"
-#include "tools/vxc/status/census.h"
+#include "tools/vxc/status/poll_once.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>

@@ -14,7 +14,7 @@
 
 #include "vxc/client.h"
 
-#include "tools/vxc/keep.h"
+#include "tools/vxc/connection/cache.h"
 #include "tools/vxc/text/output.h"
 
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 /* The command line: words into a command, its options and its arguments. */
 #include "tools/vxc/cli.h"
+#include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/context/context.h"
-#include "tools/vxc/credentials.h"
-#include "tools/vxc/namespace.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/start_line.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"

@@ -1,10 +1,10 @@
 /* Commands that are one request: arguments into fields, the reply onto stdout. */
 #include "base/check.h"
 #include "base/error.h"
-#include "client/payload.h"
+#include "client/payload/payload.h"
 
 #include "tools/vxc/cli.h"
-#include "tools/vxc/namespace.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/typed/guard.h"

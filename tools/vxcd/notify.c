@@ -1,12 +1,12 @@
 #include "notify.h"
 
-#include "base/clock.h"
-#include "base/json_view.h"
-#include "base/logger.h"
+#include "base/log/async_output.h"
+#include "base/log/logger.h"
 #include "base/memory.h"
-#include "base/order.h"
-#include "base/say.h"
-#include "base/thread.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+#include "base/text/json_view.h"
 #include "node/monitor/probe.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "owner.h"
 
-#include "base/logger.h"
-#include "base/thread.h"
+#include "base/log/logger.h"
+#include "base/system/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

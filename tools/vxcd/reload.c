@@ -1,8 +1,8 @@
 #include "reload.h"
 
-#include "surroundings.h"
+#include "process_setup.h"
 
-#include "gateway/slow.h"
+#include "gateway/scheduling/slow.h"
 #include "node/config/changes.h"
 
 #include <inttypes.h>

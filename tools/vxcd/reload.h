@@ -4,7 +4,7 @@
 #ifndef VXC_VXCD_RELOAD_H
 #define VXC_VXCD_RELOAD_H
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "node/config/config.h"
 
 /* Puts in use what the options say of the log. The arguments and *config live as long as the

@@ -3,11 +3,11 @@
 #include "notify.h"
 #include "reload.h"
 
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/logger.h"
-#include "base/say.h"
-#include "base/thread.h"
+#include "base/log/async_output.h"
+#include "base/log/logger.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
 #include "node/config/config.h"
 
 #include <pthread.h>

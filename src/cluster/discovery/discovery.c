@@ -1,8 +1,8 @@
 #include "cluster/discovery/discovery.h"
 
-#include "base/backoff.h"
-#include "base/lookup.h"
 #include "base/memory.h"
+#include "base/system/lookup.h"
+#include "base/timing/backoff.h"
 #include "cluster/cluster_internal.h"
 #include "cluster/discovery/channel.h"
 

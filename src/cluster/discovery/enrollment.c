@@ -1,6 +1,6 @@
 #include "cluster/discovery/enrollment.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 
 #include <inttypes.h>

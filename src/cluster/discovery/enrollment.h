@@ -7,7 +7,7 @@
  *   2. that id is added to the configuration as a standby
  *   3. once that is committed, the response carries the id, and the node starts
  *   4. a standby that has caught up is promoted if the intended topology has a vacancy for it
- *      (consensus/placement.h)
+ *      (consensus/policy/placement.h)
  *
  * No member is ever removed. A candidate that would take the place of an unreachable member waits
  * until an operator has removed that member. */

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
-#include "fsm/horizon.h"
+#include "fsm/expiry/horizon.h"
 
 enum { HEAD_SIZE_FIXED = 1 + 8 + 8 + 4 };
 

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/memory.h"
 #include "fsm/objects/marked_names.h"

@@ -1,6 +1,6 @@
 /* Lists inside results, and the pages of scans made of them. */
 #include "base/check.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/memory.h"
 #include "fsm/objects/skip.h"

@@ -1,7 +1,7 @@
 #include "fsm/objects/lock_row.h"
 
 #include "base/check.h"
-#include "fsm/describe.h"
+#include "fsm/inspect/describe.h"
 #include "fsm/objects/skip.h"
 #include "fsm/sessions/marked_sessions.h"
 

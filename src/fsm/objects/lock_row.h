@@ -1,5 +1,5 @@
 /* Locks and queue places as rows: what lock.c changes, lock_query.c shows and
- * session_invariant.c checks.
+ * sessions/invariant.c checks.
  *
  * The queue is a doubly linked list of waiter rows, so that every operation touches a handful of
  * rows, found by their keys, however long the queue is.

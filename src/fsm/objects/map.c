@@ -18,8 +18,8 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "fsm/expiry/horizon.h"
 #include "fsm/format.h"
-#include "fsm/horizon.h"
 #include "fsm/objects/skip.h"
 
 static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)

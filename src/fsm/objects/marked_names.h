@@ -3,7 +3,7 @@
 #ifndef VXC_FSM_OBJECTS_MARKED_NAMES_H
 #define VXC_FSM_OBJECTS_MARKED_NAMES_H
 
-#include "fsm/mark.h"
+#include "fsm/expiry/mark.h"
 
 /* The prefix has at most VXC_EPHEMERAL_PATTERN_SIZE_MAX bytes. */
 struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id,

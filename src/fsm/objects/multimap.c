@@ -21,9 +21,9 @@
  * them, but includes their bytes until they are reclaimed.
  */
 #include "base/check.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
-#include "fsm/mark.h"
+#include "fsm/expiry/mark.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/skip.h"

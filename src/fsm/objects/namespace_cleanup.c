@@ -10,7 +10,7 @@
 #include "fsm/objects/marked_names.h"
 #include "fsm/objects/object.h"
 #include "fsm/objects/skip.h"
-#include "fsm/sessions/address.h"
+#include "fsm/registry/address.h"
 #include "fsm/task.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* The writes are sorted by object and item, and those of each item are replayed on its cost. */
 #include "fsm/objects/net_growth.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "fsm/memory.h"
 #include "fsm/objects/object.h"
 

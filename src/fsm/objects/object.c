@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "fsm/expired.h"
+#include "fsm/expiry/expired.h"
 #include "fsm/memory.h"
 #include "fsm/objects/marked_names.h"
 #include "fsm/objects/skip.h"

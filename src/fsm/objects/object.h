@@ -15,7 +15,7 @@
 #define VXC_FSM_OBJECTS_OBJECT_H
 
 #include "fsm/state.h"
-#include "fsm/usage.h"
+#include "fsm/tenants/usage.h"
 
 /* Headers kept in memory: about 200 bytes each with their names. */
 #define VXC_OBJECTS_RESIDENT_MAX 65536u

@@ -1,12 +1,12 @@
 #include "fsm/objects/skip.h"
 
 #include "base/planted.h"
-#include "fsm/expired.h"
-#include "fsm/expiry.h"
+#include "fsm/expiry/expired.h"
+#include "fsm/expiry/expiry.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/marked_names.h"
-#include "fsm/sessions/address.h"
+#include "fsm/registry/address.h"
 
 /* A scan that waits asks in every turn. After this many calls for others, its client has left. */
 enum { ABANDONED_CALLS = 16384 };

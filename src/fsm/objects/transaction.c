@@ -16,8 +16,8 @@
  * A state sync (state_sync.c) is a list of more kinds of writes, carried out in the same way.
  */
 #include "base/check.h"
-#include "base/order.h"
-#include "fsm/horizon.h"
+#include "base/minmax.h"
+#include "fsm/expiry/horizon.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"
 #include "fsm/objects/net_growth.h"

@@ -1,9 +1,9 @@
 /* While a session has a mark of its registrations, the 'o' row of a new one holds its version. */
 #include "fsm/sessions/marked_sessions.h"
 
-#include "base/order.h"
-#include "fsm/sessions/address.h"
-#include "fsm/sessions/session_internal.h"
+#include "base/minmax.h"
+#include "fsm/registry/address.h"
+#include "fsm/sessions/internal.h"
 
 enum { ALL_SESSIONS = 0 };
 

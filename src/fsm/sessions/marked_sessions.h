@@ -6,7 +6,7 @@
 #ifndef VXC_FSM_SESSIONS_MARKED_SESSIONS_H
 #define VXC_FSM_SESSIONS_MARKED_SESSIONS_H
 
-#include "fsm/mark.h"
+#include "fsm/expiry/mark.h"
 
 /* Applies the marks to the sessions, after those and their watches were loaded. */
 void vxc_sessions_load_marks(struct vxc_fsm *fsm);

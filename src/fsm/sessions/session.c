@@ -26,13 +26,13 @@
  * granted nothing and told nothing but, at last, that it has ended. From format 7 on, a session
  * that owns too much for one log entry is marked instead (marked_sessions.h).
  */
-#include "fsm/sessions/session_internal.h"
+#include "fsm/sessions/internal.h"
 
 #include "base/memory.h"
 #include "base/planted.h"
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"
-#include "fsm/usage.h"
+#include "fsm/tenants/usage.h"
 
 /* Names and node ids of all sessions together: they stay resident, so they need a bound of their
  * own. */

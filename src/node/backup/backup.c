@@ -7,13 +7,13 @@
 #include "node/backup/retention.h"
 #include "node/backup/view.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/order.h"
-#include "base/path.h"
-#include "base/thread.h"
-#include "consensus/retention.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/system/path.h"
+#include "base/system/thread.h"
+#include "consensus/policy/retention.h"
 #include "node/node_internal.h"
 
 #include <errno.h>

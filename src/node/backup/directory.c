@@ -1,13 +1,13 @@
 #include "node/backup/directory.h"
 
 #include "base/error.h"
-#include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/size.h"
+#include "base/system/fork.h"
+#include "base/text/size.h"
 #include "storage/disk/capacity.h"
-#include "storage/image/aside.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/atomic_file.h"
+#include "storage/snapshot/snapshot.h"
 
 #include <dirent.h>
 #include <errno.h>

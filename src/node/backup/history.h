@@ -8,7 +8,7 @@
 #define VXC_NODE_BACKUP_HISTORY_H
 
 #include "base/bytes.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "vxc/node.h"
 
 struct vxc_backup_history {

@@ -1,9 +1,9 @@
 #include "node/backup/link.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
-#include "base/thread.h"
-#include "consensus/retention.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+#include "consensus/policy/retention.h"
 #include "node/node_internal.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef VXC_NODE_BACKUP_LINK_H
 #define VXC_NODE_BACKUP_LINK_H
 
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "node/backup/history.h"
 #include "node/backup/membership.h"
 #include "node/local/local_client.h"

@@ -1,11 +1,11 @@
 #include "node/backup/make.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/system/clock.h"
 #include "node/data/download.h"
-#include "storage/image/aside.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/atomic_file.h"
+#include "storage/snapshot/snapshot.h"
 
 enum {
     RENEW_MS = VXC_BACKUP_BUSY_MS / 3,

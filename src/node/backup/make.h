@@ -1,5 +1,5 @@
 /* Makes one backup. The node streams a snapshot to this thread, which writes it to the directory
- * (storage/image/aside.h). To the node it is a client like any other, so a directory that responds
+ * (storage/snapshot/atomic_file.h). To the node it is a client like any other, so a directory that responds
  * slowly or not at all blocks neither writes nor a shutdown. */
 #ifndef VXC_NODE_BACKUP_MAKE_H
 #define VXC_NODE_BACKUP_MAKE_H

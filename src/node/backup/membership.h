@@ -2,7 +2,7 @@
 #ifndef VXC_NODE_BACKUP_MEMBERSHIP_H
 #define VXC_NODE_BACKUP_MEMBERSHIP_H
 
-#include "consensus/configuration.h"
+#include "consensus/engine/configuration.h"
 
 struct vxc_node;
 

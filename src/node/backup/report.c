@@ -1,8 +1,8 @@
 #include "node/backup/report.h"
 
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/thread.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
 #include "node/backup/link.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>

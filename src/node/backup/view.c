@@ -2,8 +2,8 @@
 
 #include "node/backup/schedule.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "base/system/clock.h"
 
 #include <string.h>
 

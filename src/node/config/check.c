@@ -1,11 +1,11 @@
 /* Options that have to fit each other: addresses, members, paces. */
 #include "node/config/config.h"
 
-#include "base/endpoint.h"
 #include "base/limits.h"
 #include "base/site.h"
+#include "base/text/endpoint.h"
 #include "cluster/cluster.h"
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 #include "node/config/internal.h"
 
 #include <inttypes.h>

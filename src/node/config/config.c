@@ -1,12 +1,12 @@
 /* The table of options.def, and how a value is parsed and stored. */
-#include "base/duration.h"
-#include "base/endpoint.h"
 #include "base/limits.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 #include "base/memory.h"
-#include "base/path.h"
-#include "base/size.h"
-#include "consensus/configuration.h"
+#include "base/system/path.h"
+#include "base/text/duration.h"
+#include "base/text/endpoint.h"
+#include "base/text/size.h"
+#include "consensus/engine/configuration.h"
 #include "fsm/command.h"
 #include "node/config/internal.h"
 

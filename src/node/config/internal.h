@@ -93,7 +93,7 @@ int vxc_config_check_all(const struct vxc_config *config,
 /* Whether `path` is `directory` or below it, by their spelling alone. */
 bool vxc_config_path_is_within(const char *path, const char *directory);
 
-/* ---- given.c: what is given, and by whom ---- */
+/* ---- sources.c: what is given, and by whom ---- */
 
 enum vxc_given_rank { NOWHERE, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 

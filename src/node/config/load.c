@@ -2,8 +2,8 @@
  * line. */
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/settings.h"
-#include "base/wrap.h"
+#include "base/text/settings.h"
+#include "base/text/wrap.h"
 #include "node/config/internal.h"
 
 #include <string.h>

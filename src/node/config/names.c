@@ -1,7 +1,7 @@
 /* Names of options as people write them, and what they may have meant. */
 #include "node/config/internal.h"
 
-#include "base/edit_distance.h"
+#include "base/text/edit_distance.h"
 #include "node/config/view.h"
 
 #include <ctype.h>

@@ -1,6 +1,6 @@
 /* struct vxc_node_options and the setters that complement it, as adapters to struct vxc_config. */
 #include "base/limits.h"
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 #include "node/config/internal.h"
 #include "node/node_internal.h"
 

@@ -1,7 +1,7 @@
 #include "node/config/view.h"
 
-#include "base/endpoint.h"
-#include "base/settings.h"
+#include "base/text/endpoint.h"
+#include "base/text/settings.h"
 #include "cluster/cluster.h"
 #include "cluster/secret.h"
 #include "node/config/internal.h"

@@ -3,12 +3,12 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "base/fork.h"
 #include "base/memory.h"
-#include "base/thread.h"
+#include "base/system/fork.h"
+#include "base/system/thread.h"
 #include "net/loop.h"
 #include "storage/disk/disk.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* DIR/clock: the replica's time record (consensus/stamp.h), from which a restart learns how long
+/* DIR/clock: the replica's time record (consensus/policy/stamp.h), from which a restart learns how long
  * the node was stopped. docs/reference/format.md has the layout.
  *
  * The file is overwritten in place and never flushed: the page cache outlives the process. No
@@ -8,7 +8,7 @@
 #ifndef VXC_NODE_DATA_CLOCK_FILE_H
 #define VXC_NODE_DATA_CLOCK_FILE_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 #include "node/data/identity.h"
 
 struct vxc_clock_file;

@@ -1,6 +1,6 @@
 /* Removes a log or a state from the data directory. */
 #include "node/node_internal.h"
-#include "storage/image/image_folder.h"
+#include "storage/snapshot/internal.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "node/data/download.h"
 
 #include "base/error.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>

@@ -4,7 +4,7 @@
 #ifndef VXC_NODE_DATA_DOWNLOAD_H
 #define VXC_NODE_DATA_DOWNLOAD_H
 
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "vxc/client.h"
 
 /* An error from a callback ends the download. */

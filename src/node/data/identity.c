@@ -1,10 +1,10 @@
 #include "node/data/identity.h"
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/crc.h"
-#include "base/fork.h"
-#include "base/path.h"
+#include "base/system/clock.h"
+#include "base/system/fork.h"
+#include "base/system/path.h"
 #include "storage/disk/disk.h"
 
 #include <errno.h>

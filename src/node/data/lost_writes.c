@@ -1,9 +1,9 @@
 #include "node/data/lost_writes.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "node/node_internal.h"
 #include "storage/disk/disk.h"
-#include "storage/image/image_folder.h"
+#include "storage/snapshot/internal.h"
 
 #include <dirent.h>
 #include <errno.h>

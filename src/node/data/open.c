@@ -1,12 +1,12 @@
 /* Opening what lies in the data directory: state, log and vote, and what of it is damaged how. */
-#include "base/clock.h"
 #include "base/memory.h"
-#include "consensus/recovery.h"
-#include "fsm/history.h"
+#include "base/system/clock.h"
+#include "consensus/disk/recovery.h"
+#include "fsm/events/history.h"
 #include "node/node_internal.h"
 #include "storage/disk/capacity.h"
-#include "storage/image/image_folder.h"
 #include "storage/log/log_pending.h"
+#include "storage/snapshot/internal.h"
 #include "storage/state/verify.h"
 
 #include <inttypes.h>

@@ -6,15 +6,15 @@
  * both (two files, or two lists, make clusters that do not talk to each other), and the clock is
  * that of the save. What differs is the file `node`, the ids in log and vote, and the one entry of
  * the log, by which the first primary decides where the fencing tokens go on
- * (storage/log/beginning.h). */
-#include "fsm/restore.h"
+ * (storage/log/restore_entry.h). */
+#include "fsm/offline/restore.h"
 #include "base/check.h"
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "cluster/cluster.h"
-#include "consensus/configuration.h"
+#include "consensus/engine/configuration.h"
 #include "node/data/identity.h"
 #include "node/data/restore_preview.h"
-#include "storage/image/image_read.h"
+#include "storage/snapshot/read.h"
 #include "storage/state/row.h"
 #include "vxc/node.h"
 

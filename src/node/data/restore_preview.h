@@ -2,7 +2,7 @@
 #ifndef VXC_NODE_DATA_RESTORE_PREVIEW_H
 #define VXC_NODE_DATA_RESTORE_PREVIEW_H
 
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "vxc/node.h"
 
 /* Validates the node id and the member list. If it has several members, computes

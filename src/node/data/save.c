@@ -1,6 +1,6 @@
 /* Snapshots that the embedding program asks for. */
 #include "base/memory.h"
-#include "base/path.h"
+#include "base/system/path.h"
 #include "node/node_internal.h"
 
 #include <poll.h>

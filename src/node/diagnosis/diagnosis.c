@@ -1,7 +1,7 @@
 /* Evaluates the rule table. */
 #include "node/diagnosis/rules.h"
 
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 
 #include <stdarg.h>
 #include <stdio.h>

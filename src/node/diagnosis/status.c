@@ -1,6 +1,6 @@
 #include "node/diagnosis/status.h"
 
-#include "base/json_view.h"
+#include "base/text/json_view.h"
 
 #include <stdio.h>
 #include <string.h>

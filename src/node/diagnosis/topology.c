@@ -1,6 +1,6 @@
 #include "node/diagnosis/topology.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>

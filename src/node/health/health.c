@@ -4,7 +4,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -24,8 +24,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/logger.h"
-#include "consensus/configuration.h"
+#include "base/log/logger.h"
+#include "consensus/engine/configuration.h"
 
 #include <stdbool.h>
 #include <stdint.h>

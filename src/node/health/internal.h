@@ -2,8 +2,8 @@
 #ifndef VXC_NODE_HEALTH_INTERNAL_H
 #define VXC_NODE_HEALTH_INTERNAL_H
 
-#include "base/episode.h"
 #include "base/site.h"
+#include "base/timing/episode.h"
 #include "node/diagnosis/thresholds.h"
 #include "node/health/health.h"
 
@@ -56,7 +56,7 @@ bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site
 /* paging.c */
 void vxc_health_judge_paging(struct vxc_health *health, const struct vxc_health_paging *now,
                              uint64_t now_ms);
-/* bounds.c */
+/* capacity.c */
 void vxc_health_judge_bounds(struct vxc_health *health, const struct vxc_health_sight *sight,
                              uint64_t now_ms);
 

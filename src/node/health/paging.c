@@ -5,7 +5,7 @@
  * Each read extends the episode a little. Commits read in bursts, and so count by their mean. */
 #include "node/health/internal.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 enum {
     READ_MS = 10,         /* per read, so that 100 per second sustain an episode */

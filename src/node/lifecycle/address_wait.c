@@ -1,5 +1,5 @@
 /* Waits for listen addresses that are assigned late, as by DHCP. */
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "node/node_internal.h"
 
 #include <errno.h>

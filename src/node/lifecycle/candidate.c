@@ -1,7 +1,7 @@
 /* The identity of a starting node, and VXC_STATE_DISCOVERING; see discover.h. */
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "cluster/discovery/formation.h"
 #include "node/lifecycle/discover.h"
 #include "node/node_internal.h"

@@ -1,7 +1,7 @@
 /* The event loop of a node: its turns, and the threads that drive it. */
 #include "base/check.h"
-#include "base/order.h"
-#include "base/thread.h"
+#include "base/minmax.h"
+#include "base/system/thread.h"
 #include "node/data/state_format.h"
 #include "node/lifecycle/discover.h"
 #include "node/lifecycle/install.h"

@@ -1,12 +1,12 @@
 #include "node/lifecycle/install.h"
 
 #include "base/check.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/site.h"
 #include "node/data/lost_writes.h"
 #include "node/node_internal.h"
 #include "storage/disk/capacity.h"
-#include "storage/image/install.h"
+#include "storage/snapshot/install.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -69,7 +69,7 @@ static bool is_catching_up(const struct vxc_node *n, uint64_t index)
 }
 
 /* A peer wants a snapshot at `index`. True if it is in this site and was asked to wait or to try
- * elsewhere, because this node is behind too (cluster/source.h). */
+ * elsewhere, because this node is behind too (cluster/snapshot/source.h). */
 static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};

@@ -2,14 +2,14 @@
  * installer.h decides.
  *
  * An installation closes the replica, the state, the log and the vote, carries out the plan in
- * DATA/install (storage/image/install.h), and reopens them, all within one turn. Connections stay
+ * DATA/install (storage/snapshot/install.h), and reopens them, all within one turn. Connections stay
  * open. If reopening fails, the process exits, and the next start completes the plan.
  *
  * Driver thread only. */
 #ifndef VXC_NODE_LIFECYCLE_INSTALL_H
 #define VXC_NODE_LIFECYCLE_INSTALL_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 #include "wire/message.h"
 
 struct vxc_node;

@@ -1,10 +1,10 @@
 #include "node/lifecycle/installer.h"
 
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "base/site.h"
-#include "storage/image/install.h"
+#include "storage/snapshot/install.h"
 
 /* ---- repair ---- */
 

@@ -1,7 +1,7 @@
 /* Decides when a node fetches a snapshot, from whom, and what becomes of its Raft log.
  *
  * Installation. The primary offers a snapshot to a replica that needs compacted entries, and
- * cluster/source.h chooses the member to fetch it from. If the primary cannot supply it, the
+ * cluster/snapshot/source.h chooses the member to fetch it from. If the primary cannot supply it, the
  * replica restarts and is offered another one. Without disk space the fetch is retried.
  *
  * Repair. A node whose state is corrupt, missing or diverged keeps its id, because its log and its
@@ -13,8 +13,8 @@
 #ifndef VXC_NODE_LIFECYCLE_INSTALLER_H
 #define VXC_NODE_LIFECYCLE_INSTALLER_H
 
-#include "cluster/fetch.h"
-#include "cluster/source.h"
+#include "cluster/snapshot/fetch.h"
+#include "cluster/snapshot/source.h"
 #include "node/data/stored.h"
 #include "node/lifecycle/state.h"
 

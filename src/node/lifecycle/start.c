@@ -1,14 +1,14 @@
 /* The states of a starting node (state.h). Each turn runs the function of the current state, which
  * enters the next one or sets the time until it runs again. */
-#include "base/order.h"
+#include "base/minmax.h"
 #include "cluster/secret.h"
 #include "node/data/state_format.h"
 #include "node/health/health.h"
 #include "node/lifecycle/discover.h"
 #include "node/lifecycle/install.h"
 #include "node/node_internal.h"
-#include "storage/image/install.h"
-#include "storage/log/beginning.h"
+#include "storage/log/restore_entry.h"
+#include "storage/snapshot/install.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* vxc_node_call(): one request of the embedding program, through a local client of its own. */
-#include "base/clock.h"
-#include "client/payload.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
 #include "node/local/local_client.h"
 #include "node/node_internal.h"
 

@@ -1,10 +1,10 @@
 #include "node/local/local_client.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
-#include "base/order.h"
-#include "base/thread.h"
-#include "client/payload.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+#include "client/payload/payload.h"
 #include "wire/frame.h"
 
 enum {

@@ -1,8 +1,8 @@
 #include "node/local/mailbox.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
-#include "base/thread.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
 
 #include <inttypes.h>
 #include <pthread.h>

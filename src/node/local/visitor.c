@@ -1,8 +1,8 @@
 #include "node/local/visitor.h"
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/memory.h"
+#include "base/system/clock.h"
 #include "node/local/local_client.h"
 #include "node/monitor/probe.h"
 #include "node/node_internal.h"

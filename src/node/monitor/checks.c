@@ -1,6 +1,6 @@
 #include "node/monitor/checks.h"
 
-#include "base/json_string.h"
+#include "base/text/json_string.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "node/monitor/metrics.h"
 
-#include "base/json_view.h"
+#include "base/text/json_view.h"
 #include "node/monitor/metrics_limits.h"
 #include "node/monitor/metrics_process.h"
 #include "node/monitor/metrics_sites.h"

@@ -2,9 +2,9 @@
  */
 #include "node/monitor/metrics_limits.h"
 
-#include "base/json_view.h"
 #include "base/limits.h"
-#include "gateway/limit.h"
+#include "base/text/json_view.h"
+#include "gateway/auth/limit.h"
 #include "node/monitor/metrics_text.h"
 
 #include <inttypes.h>

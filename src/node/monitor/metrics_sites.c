@@ -2,7 +2,7 @@
  * would then rename ours, and the alert rules would group by the wrong one. */
 #include "node/monitor/metrics_sites.h"
 
-#include "base/json_view.h"
+#include "base/text/json_view.h"
 #include "node/monitor/metrics_text.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* The public functions for readiness and metrics. */
 #include "node/monitor/monitor.h"
 
-#include "base/json_string.h"
 #include "base/memory.h"
+#include "base/text/json_string.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/metrics.h"
 #include "node/node_internal.h"

@@ -1,6 +1,6 @@
 #include "node/monitor/probe.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "node/monitor/metrics_limits.h"
 #include "node/node_internal.h"
 

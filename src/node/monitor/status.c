@@ -1,17 +1,17 @@
 /* The status of a node as one JSON object: who it is, where it stands, and how full everything is.
  */
-#include "consensus/retention.h"
-#include "fsm/expiry.h"
-#include "fsm/reclaim.h"
+#include "consensus/policy/retention.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
 #include "node/node_internal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/json_string.h"
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/text/json_string.h"
 #include "node/config/config.h"
 #include "node/data/state_format.h"
 #include "node/diagnosis/thresholds.h"

@@ -23,7 +23,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "storage/state/lmdb/readers.h"
 
 #include <errno.h>
@@ -250,7 +250,7 @@ uint64_t vxc_lmdb_last_txnid(MDB_env *env)
 }
 
 /* LMDB trusts the lock file to name the latest commit. The file is ahead if another process created
- * it for a state that has been replaced since (store_compact.c). It is behind if a reader created
+ * it for a state that has been replaced since (store/compact.c). It is behind if a reader created
  * it while the writer used a deleted one, and the next commit would then overwrite earlier ones. It
  * is also briefly behind during a commit, while the writer mutex is held. */
 static int check_lock_file(MDB_env *env, bool writes)

@@ -16,7 +16,7 @@
 
 #include "storage/disk/disk.h"
 #include "storage/state/lmdb/map.h"
-#include "storage/state/store.h"
+#include "storage/state/store/store.h"
 
 #include <errno.h>
 #include <pthread.h>

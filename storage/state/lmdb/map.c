@@ -1,7 +1,7 @@
 #include "storage/state/lmdb/map.h"
 
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "storage/state/lmdb/usage.h"
 
 #include <limits.h>

@@ -1,7 +1,7 @@
 #include "storage/state/lmdb/page_copy.h"
 
 #include "base/memory.h"
-#include "base/order.h"
+#include "base/minmax.h"
 #include "storage/state/lmdb/page_format.h"
 
 #include <inttypes.h>

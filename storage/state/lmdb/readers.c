@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 struct search {
     int own_pid;

@@ -1,6 +1,6 @@
 /* The LMDB releases for which this directory is correct. The build has the same bounds, but a
  * shared library can be replaced afterwards. */
-#include "storage/state/store.h"
+#include "storage/state/store/store.h"
 
 #include <lmdb.h>
 

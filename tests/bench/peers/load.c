@@ -1,6 +1,6 @@
 #include "load.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 #include <errno.h> /* the name of the program */
 #include <getopt.h>

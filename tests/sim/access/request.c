@@ -1,8 +1,8 @@
 #include "state.h"
 
 #include "base/check.h"
-#include "fsm/limit.h"
-#include "fsm/user.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/user.h"
 #include "storage/state/row.h"
 #include "wire/operations.h"
 

@@ -7,8 +7,8 @@
  */
 #include "state.h"
 
-#include "base/order.h"
-#include "fsm/limit.h"
+#include "base/minmax.h"
+#include "fsm/tenants/limit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * believes. */
 #include "state.h"
 
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -25,7 +25,7 @@ static void remove_member(struct node *node, void *data)
     }
 }
 
-/* The second step, as in src/gateway/membership.c. */
+/* The second step, as in src/gateway/requests/membership.c. */
 bool operator_on_result(struct discovery *d, struct node *node, const struct vxc_proposal *proposal,
                         const struct vxc_result *result)
 {

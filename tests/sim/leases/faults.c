@@ -1,6 +1,6 @@
 #include "faults.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "sim/faults.h"
 #include "sim/pipeline.h"
 #include "sim/world.h"

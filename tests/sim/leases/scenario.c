@@ -1,7 +1,7 @@
 #include "leases.h"
 
-#include "base/order.h"
-#include "client/core_internal.h"
+#include "base/minmax.h"
+#include "client/core/internal.h"
 #include "faults.h"
 #include "sim/pipeline.h"
 #include "sim/witness.h"

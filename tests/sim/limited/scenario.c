@@ -1,7 +1,7 @@
 #include "limited.h"
 
-#include "base/order.h"
-#include "consensus/replica_internal.h"
+#include "base/minmax.h"
+#include "consensus/replica/internal.h"
 #include "sim/commits.h"
 #include "sim/pipeline.h"
 #include "sim/world.h"

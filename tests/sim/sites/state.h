@@ -3,7 +3,7 @@
 #define VXC_TESTS_SIM_SITES_STATE_H
 
 #include "../world.h"
-#include "fsm/site.h"
+#include "fsm/cluster/site.h"
 #include "sites.h"
 #include "wire/message.h"
 

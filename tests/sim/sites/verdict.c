@@ -3,7 +3,7 @@
 #include "../witness.h"
 #include "base/check.h"
 
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 
 #include <inttypes.h>
 

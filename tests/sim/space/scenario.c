@@ -1,6 +1,6 @@
 #include "space.h"
 
-#include "consensus/retention.h"
+#include "consensus/policy/retention.h"
 #include "sim/pipeline.h"
 #include "writer.h"
 

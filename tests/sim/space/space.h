@@ -10,7 +10,7 @@
 #ifndef VXC_TESTS_SIM_SPACE_SPACE_H
 #define VXC_TESTS_SIM_SPACE_SPACE_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 #include "sim/sim.h"
 
 void space_run(struct world *world);

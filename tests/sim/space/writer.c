@@ -1,6 +1,6 @@
 #include "writer.h"
 
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "space.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "base/backoff.h"
+#include "base/timing/backoff.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

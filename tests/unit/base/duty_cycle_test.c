@@ -1,4 +1,4 @@
-#include "base/duty_cycle.h"
+#include "base/timing/duty_cycle.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* When an episode begins and ends. */
-#include "base/episode.h"
+#include "base/timing/episode.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* JSON strings and the Unicode codecs below them, compared with jansson. */
-#include "base/json_string.h"
+#include "base/text/json_string.h"
 
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "base/json_view.h"
+#include "base/text/json_view.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Events as JSON: members are where the format has them, and every line is an object, whatever the
  * values contain. */
-#include "base/log_json.h"
+#include "base/log/json.h"
 
 #include <inttypes.h>
 #include <jansson.h>

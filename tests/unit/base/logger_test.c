@@ -1,7 +1,7 @@
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 #include "base/error.h"
-#include "base/say.h"
+#include "base/log/async_output.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Names are looked up beside their askers: shared, bounded, kept for who comes back, harmless to
  * who is gone, and begun anew in the child of a fork. */
-#include "base/lookup.h"
+#include "base/system/lookup.h"
 
 #include "lib/environment.h"
 #include "lib/names.h"

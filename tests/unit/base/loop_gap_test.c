@@ -1,5 +1,5 @@
 /* Which gaps between two clock readings are pauses, and how much of them counts. */
-#include "base/loop_gap.h"
+#include "base/timing/loop_gap.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

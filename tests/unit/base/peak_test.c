@@ -1,5 +1,5 @@
 /* How long a sample counts as the recent peak. */
-#include "base/peak.h"
+#include "base/stats/peak.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

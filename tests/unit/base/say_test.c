@@ -1,8 +1,8 @@
-#include "base/say.h"
+#include "base/log/async_output.h"
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "base/logger.h"
+#include "base/log/logger.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-#include "base/size.h"
+#include "base/text/size.h"
 
 #include "base/error.h"
 

@@ -1,5 +1,5 @@
 /* The CPU priority of background threads. */
-#include "base/thread.h"
+#include "base/system/thread.h"
 
 #include <sys/resource.h>
 #include <unistd.h>

@@ -2,7 +2,7 @@
  * elsewhere, and everything takes effect once. */
 #include "peer.h"
 
-#include "client/router.h"
+#include "client/connection/router.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* vxc_core_invariant() detects corruption of each of the client core's structures. */
 #include "peer_session.h"
 
-#include "client/core_internal.h"
+#include "client/core/internal.h"
 #include "lib/corruption.h"
 
 static struct peer peer;

@@ -1,5 +1,5 @@
 /* Lock rules that are specific to the C client. tests/scenarios has those that Java shares. */
-#include "client/router.h"
+#include "client/connection/router.h"
 #include "peer_session.h"
 
 /* Skips the output up to the next request of this kind, and returns its id; 0 = there is none. */

@@ -2,7 +2,7 @@
  * limit. */
 #include "peer_session.h"
 
-#include "client/router.h"
+#include "client/connection/router.h"
 
 enum { CLUSTER = 1, RESTORED = 2 };
 

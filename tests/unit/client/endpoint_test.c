@@ -1,4 +1,4 @@
-#include "client/endpoint.h"
+#include "client/connection/endpoint.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The client core when its k-th allocation fails, for every k: a request is refused or answered,
  * each exactly once, and nothing is left behind. */
-#include "client/core.h"
+#include "client/core/core.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/crc.h"
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "lib/failing_heap.h"
 #include "wire/frame.h"
 #include "wire/message.h"

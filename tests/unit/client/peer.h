@@ -3,7 +3,7 @@
 #define VXC_TESTS_CLIENT_PEER_H
 
 #include "base/bytes.h"
-#include "client/core.h"
+#include "client/core/core.h"
 #include "lib/environment.h"
 #include "wire/frame.h"
 #include "wire/message.h"

@@ -1,4 +1,4 @@
-#include "client/payload.h"
+#include "client/payload/payload.h"
 
 #include "base/limits.h"
 #include "wire/message.h"

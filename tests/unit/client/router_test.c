@@ -1,7 +1,7 @@
 /* Where a client goes when a place fails, refuses, names another, or is learned. */
-#include "client/router.h"
+#include "client/connection/router.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

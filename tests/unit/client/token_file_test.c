@@ -1,5 +1,5 @@
 /* Which files hold a token, and what the error says about the others. */
-#include "client/token_file.h"
+#include "client/auth/token_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

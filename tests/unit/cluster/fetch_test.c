@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 
 #include "base/limits.h"
-#include "base/order.h"
-#include "cluster/fetch.h"
+#include "base/minmax.h"
+#include "cluster/snapshot/fetch.h"
 #include "lib/environment.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "storage/state/verify.h"
 
 enum { PEER = 3, OTHER = 4, IMAGE = 77, MESSAGES_MAX = 64 };

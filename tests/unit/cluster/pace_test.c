@@ -1,5 +1,5 @@
 /* When a snapshot pauses for clients. */
-#include "cluster/pace.h"
+#include "cluster/snapshot/throttle.h"
 
 #include "base/limits.h"
 #include "storage/disk/disk.h"

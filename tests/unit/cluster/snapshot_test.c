@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "cluster/pace.h"
+#include "cluster/snapshot/throttle.h"
 #include "lib/environment.h"
 #include "node/node_internal.h"
 

@@ -1,5 +1,5 @@
 /* The choice of a snapshot's source, for a site whose members act in any order. */
-#include "cluster/source.h"
+#include "cluster/snapshot/source.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "cluster/fetch.h"
-#include "cluster/pace.h"
-#include "cluster/supply.h"
-#include "consensus/freeze.h"
+#include "cluster/snapshot/fetch.h"
+#include "cluster/snapshot/sender.h"
+#include "cluster/snapshot/throttle.h"
+#include "consensus/disk/write_behind.h"
 #include "lib/environment.h"
 #include "lib/test_clock.h"
 #include "node/node_internal.h"

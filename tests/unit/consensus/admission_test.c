@@ -1,5 +1,5 @@
 /* The admission decision for each class of write. */
-#include "consensus/admission.h"
+#include "consensus/policy/admission.h"
 
 #include "base/limits.h"
 

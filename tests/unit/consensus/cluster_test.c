@@ -2,7 +2,7 @@
  * carried by hand. */
 #include "cluster.h"
 
-#include "consensus/read_index.h"
+#include "consensus/replication/read_index.h"
 
 #include "base/memory.h"
 

@@ -1,6 +1,6 @@
 /* Members that are slow, full or unreachable for clients: who has the role, and what continues. */
 #include "cluster.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "lib/slow_reads.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* A disk that hangs fails nothing, it only does not answer: who is primary then, and who may be. */
 #include "cluster.h"
-#include "consensus/disk_watch.h"
-#include "consensus/replica_internal.h"
+#include "consensus/disk/disk_watch.h"
+#include "consensus/replica/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

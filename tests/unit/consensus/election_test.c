@@ -1,6 +1,6 @@
 /* Elections among members whose disks take longer than the election timeout to store a vote. */
 #include "cluster.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

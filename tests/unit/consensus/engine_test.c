@@ -1,9 +1,9 @@
 /* The shim in front of raft_step: the bugs of the engine, shown bare, and the guards that cure
  * them.
  *
- * raft.h is included here, and nowhere else outside src/consensus/engine.c, to feed the bare
+ * raft.h is included here, and nowhere else outside src/consensus/engine/engine.c, to feed the bare
  * engine. */
-#include "consensus/engine.h"
+#include "consensus/engine/engine.h"
 
 #include "base/check.h"
 #include "lib/failing_heap.h"

@@ -1,6 +1,6 @@
 /* The budget for removing expired rows, on members whose LMDB commits do not finish. */
 #include "cluster.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "lib/slow_reads.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* How much of the log may be on its way to a peer. */
-#include "consensus/flow.h"
+#include "consensus/replication/flow.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

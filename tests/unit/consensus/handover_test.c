@@ -1,5 +1,5 @@
 /* The handover decision, as a table of reports and the follower that gets the role. */
-#include "consensus/handover.h"
+#include "consensus/policy/handover.h"
 
 #include "base/limits.h"
 

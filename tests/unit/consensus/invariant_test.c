@@ -2,12 +2,12 @@
  * in a child process, and expects the check that guards it to abort. */
 #include "world.h"
 
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "fsm/objects/lock_row.h"
-#include "fsm/sessions/session_internal.h"
+#include "fsm/sessions/internal.h"
 #include "lib/corruption.h"
 #include "storage/log/log_internal.h"
-#include "storage/state/table_internal.h"
+#include "storage/state/table/internal.h"
 
 static struct world world;
 static struct write pending;

@@ -1,5 +1,5 @@
 /* What waits for a peer, and in which order it leaves. */
-#include "consensus/outbox.h"
+#include "consensus/replication/outbox.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "consensus/placement.h"
+#include "consensus/policy/placement.h"
 
 static struct vxc_placement placement;
 static struct vxc_intended intended;

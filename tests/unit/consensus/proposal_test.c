@@ -1,6 +1,6 @@
 /* Open entry, bounds, first in first out. */
-#include "consensus/proposal.h"
-#include "consensus/write_class.h"
+#include "consensus/policy/write_class.h"
+#include "consensus/replication/proposal.h"
 
 #include "base/error.h"
 

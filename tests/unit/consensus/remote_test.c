@@ -3,8 +3,8 @@
 #include "cluster.h"
 
 #include "base/site.h"
-#include "consensus/remote.h"
-#include "consensus/retention.h"
+#include "consensus/policy/retention.h"
+#include "consensus/replica/sites/remote.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

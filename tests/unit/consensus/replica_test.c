@@ -2,7 +2,7 @@
 #include "world.h"
 
 #include "base/limits.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

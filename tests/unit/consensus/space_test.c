@@ -1,5 +1,5 @@
 /* The disk space policy at its limits. */
-#include "consensus/space.h"
+#include "consensus/policy/space.h"
 
 #include "base/limits.h"
 #include "storage/disk/capacity.h"

@@ -1,5 +1,5 @@
 /* What a time record proves about a log. */
-#include "consensus/stamp.h"
+#include "consensus/policy/stamp.h"
 
 #include "base/limits.h"
 

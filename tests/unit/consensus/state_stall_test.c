@@ -1,6 +1,6 @@
 /* Commits to the state file that are slow or never finish, while the log works. */
 #include "cluster.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #include "base/budget.h"
 #include "base/check.h"
 #include "base/limits.h"
-#include "consensus/replica_internal.h"
+#include "consensus/replica/internal.h"
 #include "storage/log/log_internal.h"
 
 #include <glob.h>

@@ -4,7 +4,7 @@
 #ifndef VXC_TESTS_UNIT_CONSENSUS_WORLD_H
 #define VXC_TESTS_UNIT_CONSENSUS_WORLD_H
 
-#include "consensus/replica.h"
+#include "consensus/replica/replica.h"
 
 #include <stdbool.h>
 #include <stdint.h>

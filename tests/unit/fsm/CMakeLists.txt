@@ -12,6 +12,6 @@ vxc_test(fsm churn SOURCES fixture.c bulk.c LINK fsm_recipients PkgConfig::JANSS
 foreach(module lock session)
     vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
-vxc_test(fsm failover SOAK SOURCES fixture.c LINK fsm_recipients vxc_image PkgConfig::JANSSON)
+vxc_test(fsm failover SOAK SOURCES fixture.c LINK fsm_recipients vxc_snapshot PkgConfig::JANSSON)
 vxc_test(fsm model COST 20 SOAK SOURCES model.c model_cluster.c model_lock.c model_query.c model_registration.c
     LINK fsm_recipients)

@@ -5,11 +5,11 @@
  * bytes in the larger state. Every write of operation.def needs a case. */
 #include "bounds_state.h"
 
-#include "base/order.h"
-#include "fsm/intended.h"
-#include "fsm/limit.h"
-#include "fsm/reclaim.h"
-#include "fsm/sessions/event_rows.h"
+#include "base/minmax.h"
+#include "fsm/cluster/intended.h"
+#include "fsm/events/rows.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/tenants/limit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

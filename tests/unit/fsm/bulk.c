@@ -1,10 +1,10 @@
 #include "bulk.h"
 
-#include "base/order.h"
-#include "fsm/limit.h"
-#include "fsm/reclaim.h"
-#include "fsm/site.h"
-#include "fsm/user.h"
+#include "base/minmax.h"
+#include "fsm/cluster/site.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/user.h"
 
 #include <stdio.h>
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "fixture.h"
-#include "fsm/catch_up.h"
+#include "fsm/offline/catch_up.h"
 
 static const uint8_t CLUSTER[16] = {7};
 

@@ -2,8 +2,8 @@
  * work is done, each LMDB sub-database has as many rows as before. */
 #include "bulk.h"
 
-#include "fsm/limit.h"
-#include "fsm/reclaim.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/tenants/limit.h"
 
 #include <inttypes.h>
 

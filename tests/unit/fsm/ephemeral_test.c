@@ -1,7 +1,7 @@
 /* The ephemeral objects that a first application node destroys. */
 #include "harness.h"
 
-#include "fsm/limit.h"
+#include "fsm/tenants/limit.h"
 
 #include <stdio.h>
 #include <string.h>

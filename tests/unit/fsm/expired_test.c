@@ -1,9 +1,9 @@
 /* Expired map entries whose rows still exist. model_test.c compares all results with a model that
  * removes them at once. */
-#include "fsm/expiry.h"
-#include "fsm/limit.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
 #include "fsm/objects/skip.h"
-#include "fsm/reclaim.h"
+#include "fsm/tenants/limit.h"
 #include "harness.h"
 
 #include <stdio.h>

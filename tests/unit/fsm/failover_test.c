@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "lib/environment.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 
 enum {
     SEEDS_DEFAULT = 6, /* per state format */

@@ -8,8 +8,8 @@
 #include "fsm/fsm.h"
 #include "fsm/state.h"
 #include "recipients.h"
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 
 enum { FIXTURE_EVENTS_MAX = 64 };
 

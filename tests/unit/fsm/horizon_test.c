@@ -1,7 +1,7 @@
 /* A backlog of expiry events delays only the map that owes them. */
 #include "harness.h"
 
-#include "fsm/expiry.h"
+#include "fsm/expiry/expiry.h"
 
 #include <stdio.h>
 

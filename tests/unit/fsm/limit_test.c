@@ -1,9 +1,9 @@
 /* Tenant limits in the state machine: namespace bytes and sessions per user. */
 #include "harness.h"
 
-#include "fsm/expiry.h"
-#include "fsm/limit.h"
-#include "fsm/user.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/user.h"
 #include "lib/environment.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* Marks: a large removal takes effect at once, and its rows are removed later. */
 #include "harness.h"
 
-#include "fsm/expiry.h"
-#include "fsm/feed.h"
-#include "fsm/reclaim.h"
-#include "fsm/sessions/address.h"
+#include "fsm/events/feed.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/registry/address.h"
 
 #include <stdio.h>
 

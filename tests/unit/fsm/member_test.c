@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/limits.h"
-#include "fsm/restore.h"
+#include "fsm/offline/restore.h"
 
 static const struct vxc_result *set(struct harness *h, int64_t id, uint64_t incarnation,
                                     uint64_t life, const char *address)

@@ -1,7 +1,7 @@
 /* The model's members of the cluster, its users, and its state syncs. */
 #include "model_internal.h"
 
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 
 /* ---- members ---- */
 

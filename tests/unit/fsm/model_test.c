@@ -17,16 +17,16 @@
 
 #include <cmocka.h>
 
-#include "fsm/expiry.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
 #include "fsm/fsm.h"
-#include "fsm/limit.h"
-#include "fsm/reclaim.h"
-#include "fsm/user.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/user.h"
 #include "lib/environment.h"
 #include "model.h"
 #include "recipients.h"
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 
 enum {
     SEEDS_DEFAULT = 6,

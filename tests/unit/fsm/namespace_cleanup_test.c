@@ -1,8 +1,8 @@
 /* Objects that vanish when they are empty, and the pruning and removal of namespaces. */
 #include "harness.h"
 
-#include "fsm/limit.h"
-#include "fsm/sessions/watch_internal.h"
+#include "fsm/events/watch_internal.h"
+#include "fsm/tenants/limit.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* Commands and queries with many rows, none of which is cached. */
 #include "harness.h"
 
-#include "fsm/expiry.h"
-#include "fsm/reclaim.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
 #include "lib/slow_reads.h"
 
 #include <stdio.h>

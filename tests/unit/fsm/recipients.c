@@ -1,7 +1,7 @@
 #include "recipients.h"
 
+#include "fsm/events/watch_internal.h"
 #include "fsm/memory.h"
-#include "fsm/sessions/watch_internal.h"
 
 #include <stdlib.h>
 

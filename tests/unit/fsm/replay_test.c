@@ -11,7 +11,7 @@
 
 #include "base/site.h"
 #include "fixture.h"
-#include "fsm/replay.h"
+#include "fsm/offline/replay.h"
 
 enum { SEGMENT_SIZE = 64 * 1024, STAMP_STEP_MS = 10 };
 

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "fsm/intended.h"
-#include "fsm/restore.h"
+#include "fsm/cluster/intended.h"
+#include "fsm/offline/restore.h"
 
 static const uint8_t NEW_ID[16] = {9, 8, 7, 6, 5, 4, 3, 2, 1};
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "fsm/sessions/session_reply.h"
+#include "fsm/sessions/reply.h"
 #include "lib/environment.h"
 
 /* ---- opening ---- */

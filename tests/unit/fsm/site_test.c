@@ -1,7 +1,7 @@
 /* SITE_SET and FAILOVER. */
 #include "harness.h"
 
-#include "fsm/site.h"
+#include "fsm/cluster/site.h"
 
 static const struct vxc_result *set_site(struct harness *h, int64_t id, const char *site)
 {

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "fsm/sessions/address.h"
+#include "fsm/registry/address.h"
 
 static const struct vxc_result *upgrade(struct harness *h)
 {

@@ -2,8 +2,8 @@
 #include "harness.h"
 
 #include "base/limits.h"
-#include "fsm/restore.h"
-#include "fsm/user.h"
+#include "fsm/offline/restore.h"
+#include "fsm/tenants/user.h"
 
 #include <stdio.h>
 

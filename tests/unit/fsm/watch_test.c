@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "fsm/history.h"
-#include "fsm/sessions/event_ring.h"
+#include "fsm/events/history.h"
+#include "fsm/events/ring.h"
 
 static void put(struct harness *h, const char *map, const char *key, const char *value)
 {

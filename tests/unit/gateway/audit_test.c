@@ -2,9 +2,9 @@
  * denials by the gateway's clock. tests/cli/audit.bats has the usual lines. */
 #include "gateway_fixture.h"
 
-#include "base/log_stderr.h"
-#include "fsm/user.h"
-#include "gateway/audit.h"
+#include "base/log/stderr.h"
+#include "fsm/tenants/user.h"
+#include "gateway/audit/audit.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Map watches that learn whether an entry existed, and its old value. */
-#include "fsm/expiry.h"
+#include "fsm/expiry/expiry.h"
 #include "gateway_fixture.h"
 
 #include "base/limits.h"
-#include "fsm/feed.h"
-#include "fsm/history.h"
+#include "fsm/events/feed.h"
+#include "fsm/events/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

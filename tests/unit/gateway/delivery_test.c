@@ -2,7 +2,7 @@
 #include "user_fixture.h"
 
 #include "base/limits.h"
-#include "fsm/feed.h"
+#include "fsm/events/feed.h"
 #include "wire/operations.h"
 
 #include <stdio.h>

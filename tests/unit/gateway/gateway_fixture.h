@@ -5,8 +5,8 @@
 #ifndef TESTS_UNIT_NODE_GATEWAY_FIXTURE_H
 #define TESTS_UNIT_NODE_GATEWAY_FIXTURE_H
 
-#include "base/logger.h"
-#include "consensus/replica.h"
+#include "base/log/logger.h"
+#include "consensus/replica/replica.h"
 #include "gateway/gateway.h"
 #include "net/listener.h"
 #include "net/loop.h"

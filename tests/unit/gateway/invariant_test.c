@@ -1,7 +1,7 @@
 /* vxc_gateway_invariant() detects corruption of each of the gateway's structures. */
 #include "user_fixture.h"
 
-#include "gateway/gateway_internal.h"
+#include "gateway/internal.h"
 #include "lib/corruption.h"
 
 static struct client client;

@@ -1,5 +1,5 @@
 /* The counts of served and stranded clients. The connections and the replica are stubs. */
-#include "gateway/gateway_internal.h"
+#include "gateway/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
 #include "gateway_fixture.h"
 
 #include "base/limits.h"
-#include "fsm/expiry.h"
-#include "fsm/limit.h"
-#include "fsm/reclaim.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/tenants/limit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

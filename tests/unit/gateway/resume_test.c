@@ -1,5 +1,5 @@
 /* Clients that wait for a new primary: their connections, and the expiry of their sessions. */
-#include "gateway/gateway_internal.h"
+#include "gateway/internal.h"
 #include "gateway_fixture.h"
 
 #include <setjmp.h>

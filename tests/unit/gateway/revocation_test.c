@@ -1,7 +1,7 @@
 /* A change of users takes effect at its log index, on requests, sessions and certificates. */
 #include "user_fixture.h"
 
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 
 #include <stdio.h>
 #include <string.h>

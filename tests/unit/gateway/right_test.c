@@ -2,7 +2,7 @@
  * happens when a user is changed. */
 #include "user_fixture.h"
 
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 #include "storage/state/row.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Which operation a request becomes, and that message.def agrees with operation.def. */
-#include "gateway/gateway_internal.h"
+#include "gateway/internal.h"
 #include "wire/operations.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 #include "user_fixture.h"
 
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 #include "storage/state/row.h"
 
 #include <setjmp.h>

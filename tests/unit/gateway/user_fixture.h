@@ -4,7 +4,7 @@
 
 #include "gateway_fixture.h"
 
-#include "base/right.h"
+#include "base/permission.h"
 
 #define SECRET "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8"
 #define OTHER  "BAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8"

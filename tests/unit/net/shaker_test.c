@@ -1,7 +1,7 @@
 /* The order of handshakes, through a real listener. The TLS step is replaced by one that the test
  * releases, and that records the last byte of its input. */
 #include "net/conn_internal.h"
-#include "net/shaker.h"
+#include "net/handshake_worker.h"
 #include "tls/hello.h"
 
 #include "lib/environment.h"

@@ -8,7 +8,7 @@
 
 #include "lib/environment.h"
 #include "node/backup/backup.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 
 struct host {
     struct place place;

@@ -2,7 +2,7 @@
  * stands still. */
 #include "unit/node/embedded_fixture.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "node/local/local_client.h"
 
 static const struct vxc_connection_who anybody = {.user = NULL};

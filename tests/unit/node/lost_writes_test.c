@@ -1,7 +1,7 @@
 /* The index after which a standby saves its log before a snapshot of a newer epoch replaces it. */
 #include "../fsm/harness.h"
 
-#include "fsm/site.h"
+#include "fsm/cluster/site.h"
 #include "node/data/lost_writes.h"
 #include "storage/log/log.h"
 

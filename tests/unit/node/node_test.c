@@ -18,7 +18,7 @@
 #include "lib/environment.h"
 #include "lib/test_clock.h"
 #include "node/node_internal.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "wire/message.h"
 
 struct server {

@@ -18,7 +18,7 @@
 #include "lib/environment.h"
 #include "lib/failing_heap.h"
 #include "lib/port.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 
 enum { KEYS = 4 };
 

@@ -5,12 +5,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "consensus/configuration.h"
+#include "consensus/engine/configuration.h"
 #include "fsm/fsm.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 
 #define LIST "1=127.0.0.1:7401,2=Node-B:7402,3=[::1]:7403"
 

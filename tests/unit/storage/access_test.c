@@ -2,11 +2,11 @@
  * only simulated; page_cache.sh and hot_pages.sh in tests/integration/disk have a real one. */
 #include "lmdb_fixture.h"
 
-#include "base/memory_limit.h"
+#include "base/system/memory_limit.h"
+#include "storage/disk/cache_advice.h"
 #include "storage/disk/disk.h"
-#include "storage/disk/prefetch.h"
 #include "storage/state/compact_copy.h"
-#include "storage/state/store_copy.h"
+#include "storage/state/store/copy.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>

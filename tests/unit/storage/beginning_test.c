@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/limits.h"
-#include "storage/log/beginning.h"
+#include "base/system/clock.h"
+#include "storage/log/restore_entry.h"
 #include "storage/log/vote.h"
 
 enum { NODE = 7, BASE = 40, TERM = 3, TOKEN_AT = 4 };

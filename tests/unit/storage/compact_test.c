@@ -2,8 +2,8 @@
  * step. */
 #include "state_model.h"
 
-#include "storage/state/store_copy.h"
-#include "storage/state/store_internal.h"
+#include "storage/state/store/copy.h"
+#include "storage/state/store/internal.h"
 #include "storage/state/verify.h"
 
 #include <poll.h>

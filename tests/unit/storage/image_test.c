@@ -12,10 +12,10 @@
 
 #include "base/crc.h"
 #include "lib/environment.h"
-#include "storage/image/image.h"
-#include "storage/image/image_read.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
+#include "storage/snapshot/read.h"
+#include "storage/snapshot/snapshot.h"
 
 struct fixture {
     struct driver d;

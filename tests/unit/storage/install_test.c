@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "storage/image/image.h"
-#include "storage/image/install.h"
 #include "storage/log/vote.h"
+#include "storage/snapshot/install.h"
+#include "storage/snapshot/snapshot.h"
 #include "storage/state/verify.h"
 
 enum { NODE = 7, OLD_ENTRIES = 20, NEW_INDEX = 500, NEW_TERM = 9, SEGMENT = 1 << 16 };

@@ -1,7 +1,7 @@
 /* Segments that grow with use, on a disk that may be full at any step. */
 #include "log_fixture.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "storage/disk/disk.h"
 #include "storage/log/log_index.h"
 

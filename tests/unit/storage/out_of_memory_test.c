@@ -6,8 +6,8 @@
 #include <sys/mman.h>
 
 #include "lib/failing_heap.h"
-#include "storage/image/image.h"
 #include "storage/log/vote.h"
+#include "storage/snapshot/snapshot.h"
 #include "storage/state/verify.h"
 
 enum { ENTRIES = 40, ENTRY_SIZE = 3000, SEGMENT_SIZE = 64 * 1024 };

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "storage/state/packed_key.h"
+#include "storage/state/table/packed_key.h"
 
 /* Both sides of every change of a number's packed size. */
 static const uint64_t numbers[] = {0,          1,         0xf0,    0xf1,       0xff,

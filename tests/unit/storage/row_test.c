@@ -2,7 +2,7 @@
 #include "state_model.h"
 
 #include "lib/environment.h"
-#include "storage/state/key_sort.h"
+#include "storage/state/table/key_sort.h"
 
 static struct vxc_row_key make_key(uint64_t id, const void *user, size_t size)
 {

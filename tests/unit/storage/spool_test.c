@@ -1,5 +1,5 @@
 /* The bounded buffer between the writer and the reader of a snapshot. */
-#include "storage/image/spool.h"
+#include "storage/snapshot/spool.h"
 
 #include "base/limits.h"
 #include "lib/environment.h"

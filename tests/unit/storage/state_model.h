@@ -17,8 +17,8 @@
 #include <cmocka.h>
 
 #include "lib/commit.h"
-#include "storage/state/store.h"
-#include "storage/state/table.h"
+#include "storage/state/store/store.h"
+#include "storage/state/table/table.h"
 #include "storage/state/verify.h"
 
 struct model_row {

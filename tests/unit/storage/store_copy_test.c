@@ -1,8 +1,8 @@
 /* The copy of a state for a snapshot. access_test.c counts its disk reads. */
 #include "lmdb_fixture.h"
 
-#include "storage/state/store_copy.h"
-#include "storage/state/store_internal.h"
+#include "storage/state/store/copy.h"
+#include "storage/state/store/internal.h"
 #include "storage/state/verify.h"
 
 #include <sys/stat.h>

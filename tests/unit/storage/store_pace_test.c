@@ -1,7 +1,7 @@
 /* Paced commits. Pauses take no time here, and the clock of the pacing advances only in them. */
 #include "state_model.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "storage/disk/disk.h"
 
 #include <errno.h>

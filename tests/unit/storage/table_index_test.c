@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#include "storage/state/table_internal.h"
+#include "storage/state/table/internal.h"
 
 enum { ROWS = 300000, BUCKET_BYTES = 64 };
 

@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "lib/environment.h"
 #include "state_model.h"
-#include "storage/state/table_internal.h"
+#include "storage/state/table/internal.h"
 
 #if VXC_INVARIANTS
 enum { SEEDS = 20, STEPS = 3000 }; /* sanitizers take their time */

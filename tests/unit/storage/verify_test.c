@@ -4,7 +4,7 @@
 
 #include <signal.h>
 
-#include "base/memory_limit.h"
+#include "base/system/memory_limit.h"
 
 enum { FAULTS = TEST_SWEEP(480), PAGE = 4096, SECTOR = 512 };
 

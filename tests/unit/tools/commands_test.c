@@ -1,7 +1,7 @@
 /* The tables of commands are consistent with themselves. */
 #include "tools/vxc/cli.h"
 #include "tools/vxc/help.h"
-#include "tools/vxc/shell/shell_words.h"
+#include "tools/vxc/shell/words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

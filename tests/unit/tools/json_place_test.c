@@ -1,4 +1,4 @@
-#include "tools/vxc/text/json_place.h"
+#include "tools/vxc/text/json_position.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

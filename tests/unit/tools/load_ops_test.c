@@ -1,4 +1,4 @@
-#include "tools/vxc/load/load_ops.h"
+#include "tools/vxc/load/ops.h"
 
 #include "wire/message.h"
 

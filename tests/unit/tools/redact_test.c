@@ -1,7 +1,7 @@
 #include "tools/vxc/debug/redact.h"
 
 #include "base/error.h"
-#include "storage/state/store_internal.h"
+#include "storage/state/store/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

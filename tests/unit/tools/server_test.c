@@ -2,7 +2,7 @@
 #include "tools/vxcd/admin/server.h"
 
 #include "../tls/folder.h"
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
-#include "tools/vxc/shell/shell_words.h"
+#include "tools/vxc/shell/words.h"
 
 #include "base/error.h"
-#include "tools/vxc/shell/shell_history.h"
-#include "tools/vxc/shell/shell_place.h"
+#include "tools/vxc/shell/cursor.h"
+#include "tools/vxc/shell/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "tools/vxc/top/top_frame.h"
+#include "tools/vxc/top/frame.h"
 
 #include "tools/vxc/text/text.h"
 

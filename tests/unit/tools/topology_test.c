@@ -1,7 +1,7 @@
 /* The sites and their problems, derived from the statuses of a census. */
 #include "tools/vxc/site/topology.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -129,7 +129,7 @@ if(VXC_NODE)
     endif()
     vxc_library(vxc vxc libvxc_shared libvxc_static
         LAYERS vxc_engine_data vxc_node vxc_gateway vxc_cluster vxc_client vxc_net vxc_consensus
-            vxc_fsm vxc_image vxc_state vxc_log vxc_disk vxc_tls vxc_wire vxc_base ${lmdb_layer}
+            vxc_fsm vxc_snapshot vxc_state vxc_log vxc_disk vxc_tls vxc_wire vxc_base ${lmdb_layer}
         ARCHIVES ${engine}
         NEEDS UV DEFLATE XXHASH SSL CRYPTO LZ4 ZLIB URING)
     if(system_lmdb)

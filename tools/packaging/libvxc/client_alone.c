@@ -3,7 +3,7 @@
  * them. */
 #include "vxc.h"
 
-#include "base/say.h"
+#include "base/log/async_output.h"
 #include "wire/frame.h"
 
 #include <unistd.h>

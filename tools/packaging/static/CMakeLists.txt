@@ -39,7 +39,7 @@ foreach(program vxcd vxc)
 endforeach()
 
 # That jar holds two architectures, and must stay small. vxcd serves no client request with this code.
-foreach(target vxcd vxc_admin vxc_page vxc_inspect vxc_node vxc_image vxc_client vxc_cluster vxc_tls)
+foreach(target vxcd vxc_admin vxc_page vxc_inspect vxc_node vxc_snapshot vxc_client vxc_cluster vxc_tls)
     target_compile_options(${target} PRIVATE -Os)
 endforeach()
 # These files of the same layers run for every TLS record or peer message.

@@ -1,8 +1,8 @@
 #include "tools/vxc/completion/candidates.h"
 
 #include "tools/vxc/completion/live_names.h"
-#include "tools/vxc/context/context_file.h"
-#include "tools/vxc/credentials.h"
+#include "tools/vxc/connection/credentials.h"
+#include "tools/vxc/context/file.h"
 #include "tools/vxc/help.h"
 #include "tools/vxc/load/load.h"
 

@@ -1,8 +1,8 @@
 #include "tools/vxc/completion/live_names.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "tools/vxc/context/context.h"
-#include "tools/vxc/namespace.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/site/topology.h"
 #include "tools/vxc/text/text.h"
 

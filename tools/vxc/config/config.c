@@ -1,9 +1,9 @@
 /* vxc config: the options of a node, without a server. What vxcd would make of them is asked of the
  * code that vxcd reads them with. */
 #include "tools/vxc/cli.h"
-#include "tools/vxc/config/config_page.h"
+#include "tools/vxc/config/defaults.h"
 
-#include "base/say.h"
+#include "base/log/async_output.h"
 #include "node/config/view.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #define VXC_TOOLS_CONTEXT_H
 
 #include "tools/vxc/cli.h"
-#include "tools/vxc/context/context_file.h"
+#include "tools/vxc/context/file.h"
 
 /* Chooses the context and takes over what the command line leaves open, once in a run. What is
  * wrong with it is told when the cluster is needed: other commands go on without. Returns 0, or an

@@ -1,10 +1,10 @@
 /* vxc debug: gathers, packs, and says what people are about to send. */
 #include "tools/vxc/debug/debug.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "storage/image/aside.h"
+#include "base/system/clock.h"
+#include "storage/snapshot/atomic_file.h"
 #include "tools/vxc/text/terminal.h"
 
 #include <errno.h>

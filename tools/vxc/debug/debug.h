@@ -10,7 +10,7 @@
 #include "tools/vxc/debug/redact.h"
 #include "tools/vxc/doctor/doctor.h"
 
-/* ---- the archive (debug_archive.c): a tar of small files, compressed ---- */
+/* ---- the archive (archive.c): a tar of small files, compressed ---- */
 
 struct vxc_archive;
 
@@ -22,11 +22,11 @@ int vxc_archive_end(struct vxc_archive *archive);
 
 /* ---- what is in it; each is called in a process of its own, with a struct vxc_doctor ---- */
 
-void vxc_debug_write_options(void *data, FILE *out); /* debug_options.c */
-void vxc_debug_write_log(void *data, FILE *out);     /* debug_log.c */
-void vxc_debug_write_files(void *data, FILE *out);   /* debug_files.c */
+void vxc_debug_write_options(void *data, FILE *out); /* options.c */
+void vxc_debug_write_log(void *data, FILE *out);     /* log.c */
+void vxc_debug_write_files(void *data, FILE *out);   /* files.c */
 void vxc_debug_write_state(void *data, FILE *out);
-void vxc_debug_write_process(void *data, FILE *out); /* debug_machine.c */
+void vxc_debug_write_process(void *data, FILE *out); /* machine.c */
 void vxc_debug_write_machine(void *data, FILE *out);
 
 #endif

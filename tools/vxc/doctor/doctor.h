@@ -5,7 +5,7 @@
  * looked at (vxc_doctor_unknown). Advice without harm is no finding.
  *
  * Whatever may hang, the disk above all, is asked by a process of its own that nobody has to wait
- * for (doctor_apart.c).
+ * for (subprocess.c).
  */
 #ifndef VXC_TOOLS_DOCTOR_DOCTOR_H
 #define VXC_TOOLS_DOCTOR_DOCTOR_H
@@ -65,7 +65,7 @@ struct vxc_doctor_size {
 };
 struct vxc_doctor_size vxc_doctor_size(uint64_t bytes);
 
-/* ---- where (doctor_place.c) ---- */
+/* ---- where (target.c) ---- */
 
 /* Finds the data directory, the server and the node of this machine. 0 or an exit status, said. */
 int vxc_doctor_find_place(struct vxc_doctor *d);
@@ -75,18 +75,18 @@ extern const char *const vxc_doctor_usual[];
 bool vxc_doctor_read_line(const char *data, const char *name, char *line, size_t size);
 
 /* Finds a server and asks all members for their status, no longer than a person likes to wait
- * (doctor_ask.c). 0 or an exit status, said. */
+ * (connect.c). 0 or an exit status, said. */
 int vxc_doctor_ask_cluster(struct vxc_doctor *d);
 
 /* ---- the checks ---- */
 
-void vxc_doctor_check_disk(struct vxc_doctor *d);    /* doctor_disk.c: file system, room */
-void vxc_doctor_check_flushes(struct vxc_doctor *d); /* doctor_flush.c */
-void vxc_doctor_check_limits(struct vxc_doctor *d);  /* doctor_limits.c */
-void vxc_doctor_check_memory(struct vxc_doctor *d);  /* doctor_memory.c */
-void vxc_doctor_check_cluster(struct vxc_doctor *d); /* doctor_cluster.c */
+void vxc_doctor_check_disk(struct vxc_doctor *d);    /* disk.c: file system, room */
+void vxc_doctor_check_flushes(struct vxc_doctor *d); /* flush.c */
+void vxc_doctor_check_limits(struct vxc_doctor *d);  /* limits.c */
+void vxc_doctor_check_memory(struct vxc_doctor *d);  /* memory.c */
+void vxc_doctor_check_cluster(struct vxc_doctor *d); /* cluster.c */
 
-/* ---- in a process of its own (doctor_apart.c) ---- */
+/* ---- in a process of its own (subprocess.c) ---- */
 
 enum vxc_apart {
     VXC_APART_DONE,

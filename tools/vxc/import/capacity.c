@@ -1,16 +1,16 @@
 /* Most imports fit even if every line adds a new item. Otherwise the writes are simulated in their
  * order, on the sizes of the existing items: what --replace removes is subtracted, and an item that
  * is overwritten or repeated counts once. As in the server, only a write that grows must fit. */
-#include "base/clock.h"
 #include "base/limits.h"
-#include "client/payload.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
 #include "fsm/objects/object.h"
-#include "storage/image/unnamed.h"
+#include "storage/snapshot/unnamed.h"
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/import/size_table.h"
-#include "tools/vxc/source.h"
-#include "tools/vxc/status/census.h"
-#include "tools/vxc/transfer.h"
+#include "tools/vxc/status/poll_once.h"
+#include "tools/vxc/transfer/source.h"
+#include "tools/vxc/transfer/transfer.h"
 
 #include <inttypes.h>
 

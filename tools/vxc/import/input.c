@@ -1,9 +1,9 @@
 #include "tools/vxc/import/input.h"
 
 #include "base/limits.h"
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "storage/disk/disk.h"
-#include "storage/image/unnamed.h"
+#include "storage/snapshot/unnamed.h"
 #include "tools/vxc/typed/show.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 /* A grant may cover only names with a prefix. To have the server check names without writing, they
  * are sent in the else branch of a transaction without conditions: it authorizes both branches,
  * and runs the empty one. */
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/text/text.h"
-#include "tools/vxc/transfer.h"
+#include "tools/vxc/transfer/transfer.h"
 
 enum {
     BATCH_NAMES_MAX = 128, /* that many names of the largest size fit one request */

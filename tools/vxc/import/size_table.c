@@ -1,7 +1,7 @@
 #include "tools/vxc/import/size_table.h"
 
 #include "base/limits.h"
-#include "storage/image/unnamed.h"
+#include "storage/snapshot/unnamed.h"
 
 #include <errno.h>
 #include <fcntl.h>

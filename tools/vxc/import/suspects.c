@@ -1,5 +1,5 @@
 /* Finds the lines of an import that a Vert.x application could not read. */
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/typed/guard.h"
 

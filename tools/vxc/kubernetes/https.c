@@ -1,9 +1,9 @@
 #include "tools/vxc/kubernetes/https.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
-#include "base/order.h"
-#include "client/endpoint.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "client/connection/endpoint.h"
 #include "tls/stream.h"
 #include "tools/vxc/text/text.h"
 

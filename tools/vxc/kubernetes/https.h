@@ -3,7 +3,7 @@
 #define VXC_TOOLS_KUBERNETES_HTTPS_H
 
 #include "base/bytes.h"
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "tls/context.h"
 
 #include <event2/http.h>

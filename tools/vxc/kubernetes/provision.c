@@ -1,6 +1,6 @@
 #include "tools/vxc/kubernetes/provision.h"
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "tls/authority.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/kubernetes/secrets.h"

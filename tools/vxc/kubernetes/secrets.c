@@ -1,9 +1,9 @@
 #include "tools/vxc/kubernetes/secrets.h"
 
-#include "base/backoff.h"
-#include "base/clock.h"
 #include "base/limits.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/timing/backoff.h"
 #include "tls/external.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/kubernetes/https.h"

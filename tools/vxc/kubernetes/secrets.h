@@ -2,7 +2,7 @@
 #ifndef VXC_TOOLS_KUBERNETES_SECRETS_H
 #define VXC_TOOLS_KUBERNETES_SECRETS_H
 
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "tls/context.h"
 
 #include <jansson.h>

@@ -3,7 +3,7 @@
 #include "base/limits.h"
 
 #include "tools/vxc/cli.h"
-#include "tools/vxc/credentials.h"
+#include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/load/load.h"
 #include "tools/vxc/text/text.h"
 

@@ -1,4 +1,4 @@
-#include "tools/vxc/load/load_internal.h"
+#include "tools/vxc/load/internal.h"
 
 #include <stdlib.h>
 #include <sys/epoll.h>

@@ -4,7 +4,7 @@
  * and not a library: each connection keeps `pipeline` requests under way, and all that became free
  * in a turn is written at once. Every operation is a frame of its own with a request id of its own,
  * and every reply is checked: checksum, request id, kind, and what the operation promises
- * (load_ops.h). Latency is from the turn of the connection in which a request was written to the
+ * (ops.h). Latency is from the turn of the connection in which a request was written to the
  * one in which its reply was read.
  *
  *   connect all → fill the map, unless told not to → the measured part
@@ -15,7 +15,7 @@
 #define VXC_TOOLS_LOAD_LOAD_H
 
 #include "base/error.h"
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,10 +1,10 @@
 #include "base/error.h"
-#include "base/order.h"
+#include "base/minmax.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 
 #include "tools/vxc/cli.h"
-#include "tools/vxc/lock/lock_wait.h"
+#include "tools/vxc/lock/wait.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/view/view.h"
 

@@ -1,7 +1,7 @@
 /* shell: the commands of vxc one after the other, typed or from a script. */
 #include "base/error.h"
 
-#include "tools/vxc/shell/shell_line.h"
+#include "tools/vxc/shell/line.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>

@@ -1,9 +1,9 @@
 /* site failover: finds a node of the target site, and sends it the request exactly once. */
 #include "tools/vxc/site/site.h"
 
-#include "base/clock.h"
-#include "base/order.h"
-#include "tools/vxc/member.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "tools/vxc/member/member.h"
 
 #include <inttypes.h>
 

@@ -1,10 +1,10 @@
 /* site lost-writes: the commands in a node's directory that a failover did not keep. */
 #include "tools/vxc/site/site.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 #include "node/data/lost_writes.h"
 #include "node/site.h"
-#include "tools/vxc/offline.h"
+#include "tools/vxc/offline/raft_log.h"
 
 #include <inttypes.h>
 

@@ -1,8 +1,8 @@
 /* site: the command table, and what its commands share. */
 #include "tools/vxc/site/site.h"
 
-#include "base/clock.h"
-#include "tools/vxc/credentials.h"
+#include "base/system/clock.h"
+#include "tools/vxc/connection/credentials.h"
 
 #include <sys/signalfd.h>
 #include <unistd.h>

@@ -2,8 +2,8 @@
  * between the steps, so the request is safe to retry after any failure. */
 #include "tools/vxc/site/site.h"
 
-#include "base/clock.h"
-#include "tools/vxc/member.h"
+#include "base/system/clock.h"
+#include "tools/vxc/member/member.h"
 
 #include <inttypes.h>
 

@@ -1,6 +1,6 @@
 #include "tools/vxc/site/topology.h"
 
-#include "base/order.h"
+#include "base/minmax.h"
 
 uint64_t vxc_status_election_ms(const json_t *status)
 {

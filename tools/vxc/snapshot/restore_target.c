@@ -3,7 +3,7 @@
  * because vxcd would then start with other values than the directory was restored for. */
 #include "tools/vxc/snapshot/restore_target.h"
 
-#include "base/say.h"
+#include "base/log/async_output.h"
 #include "cluster/cluster.h"
 #include "node/config/view.h"
 #include "tools/vxc/text/text.h"

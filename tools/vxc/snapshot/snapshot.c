@@ -3,7 +3,7 @@
 #include "base/error.h"
 
 #include "fsm/fsm.h"
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/snapshot/snapshot.h"
 #include "tools/vxc/text/progress.h"

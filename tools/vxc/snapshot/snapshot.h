@@ -17,7 +17,7 @@ int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compressi
  * message. */
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view);
 
-/* ---- which file (snapshot_input.c) ---- */
+/* ---- which file (input.c) ---- */
 
 struct vxc_snapshot_input {
     const char *path; /* for vxc_image_reader_open_input(); a stream can be read only once */
@@ -27,7 +27,7 @@ struct vxc_snapshot_input {
 /* Checks the argument. Returns 0, or an exit status after a message. */
 int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input);
 
-/* ---- what a file says (snapshot_show.c) ---- */
+/* ---- what a file says (show.c) ---- */
 
 /* One object with all of it; lists are members. */
 json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *path);
@@ -49,19 +49,19 @@ int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct 
  * name; for JSON, adds "namespace_name". Other output keeps the id. */
 void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item);
 
-/* ---- restore (snapshot_restore.c) ---- */
+/* ---- restore (restore.c) ---- */
 
 int vxc_run_snapshot_restore(struct vxc_cli *cli);
 
-/* ---- save (snapshot_save.c) ---- */
+/* ---- save (save.c) ---- */
 
 int vxc_run_snapshot_save(struct vxc_cli *cli);
 
-/* ---- save --data (snapshot_offline.c) ---- */
+/* ---- save --data (offline.c) ---- */
 
 int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression);
 
-/* ---- replay (snapshot_replay.c) ---- */
+/* ---- replay (replay.c) ---- */
 
 int vxc_run_snapshot_replay(struct vxc_cli *cli);
 

@@ -1,7 +1,7 @@
 #include "tools/vxc/status/findings.h"
 
-#include "base/clock.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
 
 #include <assert.h>
 #include <stdlib.h>

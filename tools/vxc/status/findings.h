@@ -2,7 +2,7 @@
 #ifndef VXC_TOOLS_STATUS_FINDINGS_H
 #define VXC_TOOLS_STATUS_FINDINGS_H
 
-#include "tools/vxc/status/census.h"
+#include "tools/vxc/status/poll_once.h"
 
 struct vxc_finding_text {
     char text[VXC_CAUSE_SIZE + 160];

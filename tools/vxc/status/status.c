@@ -1,6 +1,6 @@
 /* status, ping, version. */
-#include "base/clock.h"
 #include "base/error.h"
+#include "base/system/clock.h"
 
 #include "tools/vxc/site/topology.h"
 #include "tools/vxc/status/summary.h"

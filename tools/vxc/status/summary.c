@@ -1,7 +1,7 @@
 #include "tools/vxc/status/summary.h"
 
-#include "base/clock.h"
-#include "base/size.h"
+#include "base/system/clock.h"
+#include "base/text/size.h"
 
 #include <inttypes.h>
 

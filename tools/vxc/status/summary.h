@@ -2,7 +2,7 @@
 #ifndef VXC_TOOLS_STATUS_SUMMARY_H
 #define VXC_TOOLS_STATUS_SUMMARY_H
 
-#include "tools/vxc/status/census.h"
+#include "tools/vxc/status/poll_once.h"
 
 enum { VXC_AGE_TEXT_SIZE = 32 }; /* bytes with NUL; fits any 64-bit age */
 

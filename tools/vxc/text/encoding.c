@@ -1,7 +1,7 @@
 #include "tools/vxc/text/encoding.h"
 
 #include "base/error.h"
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 
 enum vxc_encoding vxc_encoding_of(struct vxc_slice beginning, bool end)
 {

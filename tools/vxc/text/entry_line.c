@@ -1,6 +1,6 @@
 #include "tools/vxc/text/entry_line.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 
 #include "base/error.h"
 #include "tools/vxc/text/flat_json.h"

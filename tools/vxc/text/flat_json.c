@@ -1,6 +1,6 @@
 #include "tools/vxc/text/flat_json.h"
 
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 #include "tools/vxc/text/text.h"
 
 enum {

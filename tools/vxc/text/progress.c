@@ -1,6 +1,6 @@
 #include "tools/vxc/text/progress.h"
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "tools/vxc/text/terminal.h"
 
 #include <signal.h>

@@ -4,7 +4,7 @@
 #ifndef VXC_TOOLS_TEXT_PROGRESS_H
 #define VXC_TOOLS_TEXT_PROGRESS_H
 
-#include "storage/image/image.h"
+#include "storage/snapshot/snapshot.h"
 #include "tools/vxc/cli.h"
 
 #include <signal.h>

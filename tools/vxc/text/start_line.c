@@ -1,7 +1,7 @@
 #include "tools/vxc/text/start_line.h"
 
-#include "base/endpoint.h"
 #include "base/error.h"
+#include "base/text/endpoint.h"
 #include "tools/vxc/cli.h"
 
 #include <inttypes.h>

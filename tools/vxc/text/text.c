@@ -1,8 +1,8 @@
 #include "tools/vxc/text/text.h"
 
-#include "base/clock.h"
-#include "base/edit_distance.h"
 #include "base/error.h"
+#include "base/system/clock.h"
+#include "base/text/edit_distance.h"
 
 #include <errno.h>
 #include <stdio.h>

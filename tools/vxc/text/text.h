@@ -2,11 +2,11 @@
 #ifndef VXC_TOOLS_TEXT_TEXT_H
 #define VXC_TOOLS_TEXT_TEXT_H
 
-#include "base/base64.h"
 #include "base/bytes.h"
-#include "base/duration.h"
-#include "base/json_string.h"
-#include "base/unicode.h"
+#include "base/text/base64.h"
+#include "base/text/duration.h"
+#include "base/text/json_string.h"
+#include "base/text/unicode.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,7 +14,7 @@
 /* UTF-8 without anything that a terminal obeys: may go there as it is. */
 bool vxc_text_is_printable(struct vxc_slice bytes);
 
-/* JSON as vxc prints it (base/json_string.h). */
+/* JSON as vxc prints it (base/text/json_string.h). */
 static inline int vxc_text_json_string(struct vxc_buffer *out, struct vxc_slice bytes)
 {
     return vxc_json_append_string(out, bytes, VXC_JSON_ESCAPES_SHORT);
@@ -47,7 +47,7 @@ size_t vxc_text_unfinished(struct vxc_slice bytes);
 size_t vxc_text_width(struct vxc_slice text);
 struct vxc_slice vxc_text_fit(struct vxc_slice text, size_t columns);
 
-/* "500ms", "1h30m", "1d" → milliseconds (base/duration.h). */
+/* "500ms", "1h30m", "1d" → milliseconds (base/text/duration.h). */
 static inline int vxc_text_duration(const char *text, uint64_t *ms)
 {
     return vxc_duration_read(text, ms);

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "tools/vxc/text/encoding.h"
-#include "tools/vxc/text/json_place.h"
+#include "tools/vxc/text/json_position.h"
 #include "tools/vxc/text/remedy.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"

@@ -1,14 +1,14 @@
 /* top: all members at once, live. */
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/order.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
 
 #include "fsm/command.h"
 #include "tools/vxc/cli.h"
-#include "tools/vxc/namespace.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/terminal.h"
-#include "tools/vxc/top/top_screen.h"
-#include "tools/vxc/top/top_view.h"
+#include "tools/vxc/top/screen.h"
+#include "tools/vxc/top/view.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "tools/vxc/typed/guard.h"
 
 #include "base/limits.h"
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "tools/vxc/text/start_line.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"

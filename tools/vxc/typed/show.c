@@ -1,7 +1,7 @@
 #include "tools/vxc/typed/show.h"
 
-#include "base/json_view.h"
 #include "base/limits.h"
+#include "base/text/json_view.h"
 #include "tools/inspect/value_json.h"
 #include "tools/vxc/text/text.h"
 

@@ -1,6 +1,6 @@
 #include "tools/vxc/user/grant.h"
 
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 
 #include <string.h>
 

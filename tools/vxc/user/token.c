@@ -1,9 +1,9 @@
 #include "tools/vxc/user/token.h"
 
 #include "base/limits.h"
-#include "client/token_file.h"
+#include "client/auth/token_file.h"
 #include "storage/disk/disk.h"
-#include "storage/image/destination.h"
+#include "storage/snapshot/destination.h"
 #include "storage/state/row.h"
 #include "tools/vxc/text/text.h"
 

@@ -8,7 +8,7 @@
 #define VXC_TOOLS_USER_TOKEN_H
 
 #include "base/error.h"
-#include "fsm/user.h"
+#include "fsm/tenants/user.h"
 
 #include <limits.h>
 #include <stdint.h>

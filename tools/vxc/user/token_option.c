@@ -13,7 +13,7 @@
  * An output is checked like --token-out, so no combination overwrites anything of value. */
 #include "tools/vxc/user/user.h"
 
-#include "tools/vxc/credentials.h"
+#include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/user/token.h"
 
 /* The last --token-file before position `end` of cli->all; -1 = none. */

@@ -1,7 +1,7 @@
 /* user: who may do what. */
 #include "tools/vxc/user/user.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "fsm/command.h"
 #include "tools/vxc/user/grant.h"
 #include "wire/message.h"

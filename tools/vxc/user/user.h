@@ -4,7 +4,7 @@
 
 #include "tools/vxc/cli.h"
 
-/* ---- user_set.c ---- */
+/* ---- set.c ---- */
 
 int vxc_run_user_add(struct vxc_cli *cli);
 int vxc_run_user_set(struct vxc_cli *cli);

@@ -1,7 +1,7 @@
 /* The views of application nodes and of the event bus addresses that they consume. */
 #include "tools/vxc/view/view.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 
 #include <jansson.h>
 

@@ -1,9 +1,9 @@
 /* Explains an empty answer or a new object. Often the application uses another namespace. */
 #include "tools/vxc/view/view.h"
 
-#include "base/clock.h"
-#include "client/payload.h"
-#include "tools/vxc/namespace.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/start_line.h"
 #include "tools/vxc/text/text.h"
 

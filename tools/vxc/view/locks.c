@@ -1,8 +1,8 @@
 /* The views of locks: who holds them, since when, and who waits. */
 #include "tools/vxc/view/view.h"
 
-#include "base/order.h"
-#include "client/payload.h"
+#include "base/minmax.h"
+#include "client/payload/payload.h"
 #include "tools/vxc/text/text.h"
 
 /* The waiters that a row of the list names; a terminal shows fewer. */

@@ -2,9 +2,9 @@
 #include "tools/vxc/view/view.h"
 
 #include "base/check.h"
-#include "base/right.h"
-#include "base/size.h"
-#include "client/levels.h"
+#include "base/permission.h"
+#include "base/text/size.h"
+#include "client/auth/levels.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 #include "tools/vxc/view/view.h"
 
 #include "base/check.h"
-#include "base/right.h"
-#include "client/levels.h"
-#include "client/payload.h"
+#include "base/permission.h"
+#include "client/auth/levels.h"
+#include "client/payload/payload.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 #include "access.h"
 
-#include "base/endpoint.h"
-#include "base/json_view.h"
+#include "base/text/endpoint.h"
+#include "base/text/json_view.h"
 #include "node/local/visitor.h"
 #include "node/monitor/probe.h"
 

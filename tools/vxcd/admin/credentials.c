@@ -1,8 +1,8 @@
 #include "credentials.h"
 
-#include "base/base64.h"
 #include "base/limits.h"
-#include "base/unicode.h"
+#include "base/text/base64.h"
+#include "base/text/unicode.h"
 
 #include <stdbool.h>
 #include <string.h>

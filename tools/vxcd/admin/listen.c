@@ -1,6 +1,6 @@
 #include "listen.h"
 
-#include "base/endpoint.h"
+#include "base/text/endpoint.h"
 #include "node/config/config.h"
 
 #include <arpa/inet.h>

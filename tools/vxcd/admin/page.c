@@ -1,11 +1,11 @@
 #include "page.h"
 
-#include "base/recent.h"
+#include "base/log/recent.h"
 #include "page_data.h"
-#include "page_figures.h"
 #include "page_files.h"
 #include "page_lists.h"
-#include "page_others.h"
+#include "page_poller.h"
+#include "page_stats.h"
 #include "page_text.h"
 #include "tools/inspect/status_poll.h"
 

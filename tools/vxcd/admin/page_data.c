@@ -1,6 +1,6 @@
 #include "page_data.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "page_text.h"
 #include "tools/inspect/value.h"
 #include "wire/message.h"

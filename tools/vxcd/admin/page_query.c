@@ -1,7 +1,7 @@
 #include "page_query.h"
 
-#include "base/clock.h"
-#include "client/payload.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
 #include "page_text.h"
 
 int page_query_open(struct page_query *q, struct vxc_node *node, uint64_t timeout_ms,

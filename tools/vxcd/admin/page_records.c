@@ -1,6 +1,6 @@
 #include "page_records.h"
 
-#include "client/payload.h"
+#include "client/payload/payload.h"
 #include "page_query.h"
 #include "page_text.h"
 

@@ -1,7 +1,7 @@
 #include "page_text.h"
 
 #include "base/bytes.h"
-#include "base/unicode.h"
+#include "base/text/unicode.h"
 
 #include <ctype.h>
 #include <stdint.h>

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 
 #include <event2/event.h>
 #include <event2/http.h>

@@ -4,7 +4,7 @@
 const HISTORY = 120; // points of a line, one a second
 const WINDOW = 10; // points that a p99 is taken of
 
-const STEPS_US = [100, 250, 500, 1e3, 2500, 5e3, 1e4, 25e3, 5e4, 1e5, 25e4, 1e6]; // src/base/latency.h
+const STEPS_US = [100, 250, 500, 1e3, 2500, 5e3, 1e4, 25e3, 5e4, 1e5, 25e4, 1e6]; // src/base/stats/latency.h
 const last = new Map(); // of each member: its counts, and when
 let history = []; // of { t, rate, counts }
 

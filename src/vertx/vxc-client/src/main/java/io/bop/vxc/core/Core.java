@@ -19,7 +19,7 @@ import java.util.Set;
 /**
  * The client's protocol state machine. It turns calls into bytes to send, and received bytes into outcomes and
  * notifications. It does no I/O, reads no clock and is used by one thread. Its semantics match
- * {@code src/client/core.h}.
+ * {@code src/client/core/core.h}.
  *
  * <pre>
  *     DOWN ── connected ──→ HELLO ── hello_reply ──→ SESSION ── session_reply ──→ READY

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * Decides where and when to connect, based on the configured endpoints, the learned members and the outcome of each
- * attempt. It does no I/O, reads no clock and is used by one thread. Its rules match {@code src/client/router.h}:
+ * attempt. It does no I/O, reads no clock and is used by one thread. Its rules match C's {@code connection/router.h}:
  *
  * <pre>
  *     attempt ── failed ──→ next endpoint; retry this one after a growing, jittered delay

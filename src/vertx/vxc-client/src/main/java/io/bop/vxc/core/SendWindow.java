@@ -7,7 +7,7 @@ import io.bop.vxc.wire.Kind;
 
 /**
  * How much a client has in flight, and what it sheds when it is overloaded. The rules and their reasons are those of
- * {@code src/client/core_window.c}.
+ * {@code src/client/core/window.c}.
  */
 final class SendWindow {
     private static final long NONE = Long.MAX_VALUE;

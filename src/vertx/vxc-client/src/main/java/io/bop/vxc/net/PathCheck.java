@@ -11,7 +11,7 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Distinguishes an unreachable primary from a slow one, as in {@code src/client/path_check.c}.
+ * Distinguishes an unreachable primary from a slow one, as in {@code src/client/connection/path_check.c}.
  *
  * <p>When a pong is overdue, the client opens TCP connections to the primary and to another member, the witness, and
  * sends nothing on them. The kernel of a slow primary accepts its connection, and in a congested network neither is

@@ -1,0 +1,405 @@
+#include "async_output.h"
+
+#include "base/limits.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    LINGER_MS = 200,       /* the thread waits so long for more before it ends */
+    END_PATIENCE_MS = 1000 /* at the end of the process, for a reader who takes nothing */
+};
+
+/* Bytes of the ring up to which each kind of line may fill it. */
+enum fill {
+    FILL_ORDINARY = VXC_SAY_QUEUE_SIZE,
+    FILL_AUDIT = FILL_ORDINARY + VXC_SAY_AUDIT_SIZE,
+    FILL_OPERATOR = FILL_AUDIT + VXC_SAY_OPERATOR_SIZE,
+    FILL_LAST_WORDS = FILL_OPERATOR + VXC_SAY_SIZE_MAX,
+    RING_SIZE = FILL_LAST_WORDS
+};
+
+/* In the ring an audit line ends with this in place of its newline. No line contains it. */
+enum { AUDIT_END = '\0' };
+
+struct count {
+    uint64_t lines;
+    uint64_t audit_lines; /* among them */
+};
+
+struct stream {
+    const int descriptor;
+    pthread_mutex_t lock;
+    pthread_cond_t more; /* something to write, or it is to end */
+    pthread_cond_t less; /* something was written, or the thread has ended */
+    /* under the lock: */
+    char *const ring; /* RING_SIZE */
+    size_t head, used;
+    uint64_t taken;        /* bytes that were written or given up, since the start */
+    struct count left_out; /* lines that nobody has been told of */
+    vxc_say_left_out_cb tell;
+    /* lines are left out until all that is queued is written, so that they are one gap */
+    bool full;
+    bool failed;   /* by the last write */
+    bool writing;  /* something that is not in the ring any more */
+    bool running;  /* there is a thread … */
+    bool joinable; /* … or one that has ended, or does so at once */
+    pthread_t thread;
+    bool ending; /* the thread is not to linger */
+};
+
+static char rings[2][RING_SIZE]; /* separate, so that they take no space in the executable */
+
+#define STREAM(number)                                                                             \
+    {                                                                                              \
+        .descriptor = (number), .ring = rings[(number) == STDERR_FILENO],                          \
+        .lock = PTHREAD_MUTEX_INITIALIZER, .more = PTHREAD_COND_INITIALIZER,                       \
+        .less = PTHREAD_COND_INITIALIZER                                                           \
+    }
+
+/* Of the process, as the descriptors are. */
+static struct stream streams[] = {STREAM(STDOUT_FILENO), STREAM(STDERR_FILENO)};
+
+static struct stream *stream_of(int descriptor)
+{
+    return &streams[descriptor == STDERR_FILENO];
+}
+
+/* ---- the ring, under the lock ---- */
+
+static void push(struct stream *s, const char *bytes, size_t size)
+{
+    const size_t tail = (s->head + s->used) % RING_SIZE;
+    const size_t first = size < RING_SIZE - tail ? size : RING_SIZE - tail;
+
+    memcpy(s->ring + tail, bytes, first);
+    memcpy(s->ring, bytes + first, size - first);
+    s->used += size;
+}
+
+/* As many whole lines as one write can carry, so that no other program's words come in between. */
+static size_t pop(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
+{
+    size_t size = s->used < VXC_SAY_SIZE_MAX ? s->used : VXC_SAY_SIZE_MAX;
+    const size_t first = size < RING_SIZE - s->head ? size : RING_SIZE - s->head;
+
+    memcpy(batch, s->ring + s->head, first);
+    memcpy(batch + first, s->ring, size - first);
+    while (size > 0 && batch[size - 1] != '\n' && batch[size - 1] != AUDIT_END) {
+        size--;
+    }
+    s->used -= size;
+    s->head = s->used == 0 ? 0 : (s->head + size) % RING_SIZE; /* the rest stays untouched */
+    return size;
+}
+
+/* Counts the lines of a batch, and gives audit lines their newlines back. */
+static struct count end_lines(char *bytes, size_t size)
+{
+    struct count count = {0};
+
+    for (size_t i = 0; i < size; i++) {
+        if (bytes[i] == AUDIT_END) {
+            bytes[i] = '\n';
+            count.audit_lines++;
+        }
+        count.lines += bytes[i] == '\n';
+    }
+    return count;
+}
+
+/* ---- the thread ---- */
+
+/* Waits for the reader. False: it cannot be written. */
+static bool write_all(int descriptor, const char *bytes, size_t size)
+{
+    while (size > 0) {
+        const ssize_t written = write(descriptor, bytes, size);
+
+        if (written > 0) {
+            bytes += written;
+            size -= (size_t)written;
+        } else if (written < 0 && errno == EAGAIN) { /* somebody else has made it so */
+            struct pollfd room = {.fd = descriptor, .events = POLLOUT};
+            (void)poll(&room, 1, -1);
+        } else if (written == 0 || errno != EINTR) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* False after `wait_ms`. */
+static bool await(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wait_ms)
+{
+    return vxc_thread_wait(condition, lock, vxc_clock_now_ms() + wait_ms);
+}
+
+/* With the lock, which is given up meanwhile. */
+static void write_batch(struct stream *s, const char *batch, size_t size, struct count count)
+{
+    bool written;
+
+    s->writing = true;
+    (void)pthread_mutex_unlock(&s->lock);
+    written = write_all(s->descriptor, batch, size);
+    (void)pthread_mutex_lock(&s->lock);
+    s->writing = false;
+    s->failed = !written;
+    if (!written) {
+        s->left_out.lines += count.lines;
+        s->left_out.audit_lines += count.audit_lines;
+    }
+    s->taken += size;
+    (void)pthread_cond_broadcast(&s->less);
+}
+
+/* Where lines are missing, their number stands: behind what was queued before them, or, when they
+ * could not be written, before what can be. */
+static void tell_left_out(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
+{
+    const struct count count = s->left_out;
+
+    s->left_out = (struct count){0};
+    s->full = false;
+    if (s->tell != NULL) {
+        write_batch(s, batch, s->tell(batch, VXC_SAY_SIZE_MAX, count.lines, count.audit_lines),
+                    count);
+    }
+}
+
+static void *run(void *data)
+{
+    struct stream *s = data;
+    char batch[VXC_SAY_SIZE_MAX];
+
+    (void)pthread_setname_np(pthread_self(), "vxc-say"); /* for people who look at threads */
+    (void)pthread_mutex_lock(&s->lock);
+    for (;;) {
+        if (s->left_out.lines > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
+            tell_left_out(s, batch);
+        }
+        if (s->used > 0) {
+            const size_t size = pop(s, batch);
+            write_batch(s, batch, size, end_lines(batch, size));
+        } else if (s->failed || s->left_out.lines == 0) {
+            s->full = false;
+            if (s->ending || (!await(&s->more, &s->lock, LINGER_MS) && s->used == 0)) {
+                break;
+            }
+        }
+    }
+    s->running = false;
+    (void)pthread_cond_broadcast(&s->less);
+    (void)pthread_mutex_unlock(&s->lock);
+    return NULL;
+}
+
+/* With the lock. Without a thread the next line tries again. */
+static void wake(struct stream *s)
+{
+    if (!s->running) {
+        if (s->joinable) {
+            (void)pthread_join(s->thread, NULL); /* it needs nothing more */
+        }
+        s->joinable = s->running = vxc_thread_create(&s->thread, run, s) == 0;
+    }
+    (void)pthread_cond_signal(&s->more);
+}
+
+/* ---- a child of this process has the words of its parent, but not the thread ---- */
+
+static void before_fork(void)
+{
+    (void)pthread_mutex_lock(&streams[0].lock);
+    (void)pthread_mutex_lock(&streams[1].lock);
+}
+
+static void after_fork(void)
+{
+    (void)pthread_mutex_unlock(&streams[1].lock);
+    (void)pthread_mutex_unlock(&streams[0].lock);
+}
+
+static void begin_child(void)
+{
+    for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++) {
+        struct stream *s = &streams[i];
+
+        s->head = s->used = 0; /* the parent says it */
+        s->left_out = (struct count){0};
+        s->full = s->failed = s->writing = s->running = s->joinable = false;
+        (void)pthread_cond_init(&s->more, NULL); /* nobody waits in this process */
+        (void)pthread_cond_init(&s->less, NULL);
+    }
+    after_fork();
+}
+
+static void begin(void)
+{
+    (void)pthread_atfork(before_fork, after_fork, begin_child); /* else children say nothing */
+}
+
+/* ---- for others ---- */
+
+static void put(struct stream *s, const char *lines, size_t size, enum fill fill,
+                vxc_say_left_out_cb left_out)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    const bool is_audit = fill == FILL_AUDIT || fill == FILL_OPERATOR;
+
+    (void)pthread_once(&once, begin);
+    (void)pthread_mutex_lock(&s->lock);
+    s->tell = left_out != NULL ? left_out : s->tell;
+    if (size > VXC_SAY_SIZE_MAX || s->used + size > (size_t)fill ||
+        (s->full && fill == FILL_ORDINARY)) {
+        s->full = true;
+        for (size_t i = 0; i < size; i++) {
+            s->left_out.lines += lines[i] == '\n';
+        }
+        s->left_out.audit_lines += is_audit;
+    } else if (is_audit) {
+        push(s, lines, size - 1);
+        push(s, &(char){AUDIT_END}, 1);
+    } else {
+        push(s, lines, size);
+    }
+    wake(s);
+    (void)pthread_mutex_unlock(&s->lock);
+}
+
+void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb left_out)
+{
+    put(stream_of(stream), lines, size, FILL_ORDINARY, left_out);
+}
+
+void vxc_say_audit(const char *line, size_t size, bool is_of_operator, vxc_say_left_out_cb left_out)
+{
+    put(stream_of(STDERR_FILENO), line, size, is_of_operator ? FILL_OPERATOR : FILL_AUDIT,
+        left_out);
+}
+
+bool vxc_say_rest(int stream, unsigned patience_ms)
+{
+    struct stream *s = stream_of(stream);
+    bool patient = true;
+    bool done;
+
+    (void)pthread_mutex_lock(&s->lock);
+    if (s->used > 0) {
+        wake(s); /* if there was no memory for a thread before */
+    }
+    while (patient && s->running &&
+           (s->used > 0 || s->writing || (s->left_out.lines > 0 && !s->failed))) {
+        const uint64_t taken = s->taken;
+
+        patient = await(&s->less, &s->lock, patience_ms) || s->taken != taken;
+    }
+    done = s->used == 0 && !s->writing;
+    (void)pthread_mutex_unlock(&s->lock);
+    return done;
+}
+
+/* Writes what is left and ends the thread, unless that stands still with its reader. */
+static void end_stream(struct stream *s)
+{
+    (void)vxc_say_rest(s->descriptor, END_PATIENCE_MS);
+    (void)pthread_mutex_lock(&s->lock);
+    s->ending = true;
+    (void)pthread_cond_signal(&s->more);
+    while (s->running && !s->writing && await(&s->less, &s->lock, END_PATIENCE_MS)) {
+        /* it ends at once */
+    }
+    if (s->joinable && !s->running) {
+        (void)pthread_join(s->thread, NULL); /* it needs nothing more */
+        s->joinable = false;
+    }
+    s->ending = false;
+    (void)pthread_mutex_unlock(&s->lock);
+}
+
+static _Atomic(vxc_say_shape_cb) last_shape;
+
+void vxc_say_shape_last(vxc_say_shape_cb shape)
+{
+    atomic_store(&last_shape, shape);
+}
+
+static void put_last(struct stream *s, const char *lines, size_t size)
+{
+    const vxc_say_shape_cb shape = atomic_load(&last_shape);
+    const char *end;
+
+    if (shape == NULL) {
+        put(s, lines, size, FILL_LAST_WORDS, NULL);
+        return;
+    }
+    for (; (end = memchr(lines, '\n', size)) != NULL; lines = end + 1) {
+        char line[VXC_SAY_SIZE_MAX];
+        const size_t line_size = (size_t)(end - lines);
+
+        put(s, line, shape(line, sizeof line, lines, line_size), FILL_LAST_WORDS, NULL);
+        size -= line_size + 1;
+    }
+}
+
+void vxc_say_last(const char *lines, size_t size)
+{
+    struct stream *s = stream_of(STDERR_FILENO);
+    bool running;
+
+    put_last(s, lines, size);
+    (void)pthread_mutex_lock(&s->lock);
+    running = s->running;
+    (void)pthread_mutex_unlock(&s->lock);
+    if (!running) { /* there is no memory for a thread: as much as can be said without waiting */
+        struct pollfd room = {.fd = STDERR_FILENO, .events = POLLOUT};
+        if (poll(&room, 1, 0) == 1 && (room.revents & POLLOUT) != 0) {
+            (void)!write(STDERR_FILENO, lines, size); /* or nobody reads it */
+        }
+        return;
+    }
+    end_stream(s);
+}
+
+/* At the end of the process, and before the library is unloaded. */
+__attribute__((destructor)) static void finish(void)
+{
+    for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++) {
+        end_stream(&streams[i]);
+    }
+}
+
+/* Bytes of the control character that begins here, 0 = none: U+0000 to U+001F, U+007F to U+009F,
+ * and those that end lines or turn the text round, U+2028 to U+202E and U+2066 to U+2069. */
+static size_t control_size(const unsigned char *s)
+{
+    if (s[0] < 0x20 || s[0] == 0x7f) {
+        return 1;
+    }
+    if (s[0] == 0xc2 && s[1] >= 0x80 && s[1] <= 0x9f) {
+        return 2;
+    }
+    if (s[0] == 0xe2 && ((s[1] == 0x80 && s[2] >= 0xa8 && s[2] <= 0xae) ||
+                         (s[1] == 0x81 && s[2] >= 0xa6 && s[2] <= 0xa9))) {
+        return 3;
+    }
+    return 0;
+}
+
+void vxc_say_tame(char *text)
+{
+    while (*text != '\0') {
+        const size_t size = control_size((const unsigned char *)text);
+
+        memset(text, '?', size);
+        text += size > 0 ? size : 1;
+    }
+}

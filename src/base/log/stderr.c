@@ -1,0 +1,176 @@
+#include "stderr.h"
+
+#include "async_output.h"
+#include "base/limits.h"
+#include "logger.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+enum { LINE_SIZE = VXC_SAY_SIZE_MAX, AS_MADE = -1 };
+
+/* Of the process, for stderr is. */
+static atomic_int form = VXC_LOG_FORM_TEXT;
+static atomic_bool to_journal;
+static atomic_int chosen_level = AS_MADE;
+
+/* Who has last said something on stderr: the line that tells of lines left out is that node's. */
+static atomic_uint_fast64_t speaker;
+
+/* ---- the journal ---- */
+
+/* Device and inode of the stream that systemd has connected with the journal. A child whose stderr
+ * leads elsewhere has the variable, too, so both are compared. */
+static bool is_journal(int descriptor)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    struct stat is;
+    char expected[64];
+
+    if (stream == NULL || fstat(descriptor, &is) != 0) {
+        return false;
+    }
+    (void)snprintf(expected, sizeof expected, "%ju:%ju", (uintmax_t)is.st_dev,
+                   (uintmax_t)is.st_ino);
+    return strcmp(stream, expected) == 0;
+}
+
+/* "<4>": the journal takes it off, and keeps it as the priority of the line. */
+const char *vxc_logger_priority(enum vxc_log_level level)
+{
+    static const char *const priorities[] = {"<3>", "<4>", "<6>", "<7>"}; /* those of syslog(3) */
+
+    return atomic_load(&to_journal) ? priorities[level] : "";
+}
+
+static size_t put_priority(char *line, enum vxc_log_level level)
+{
+    const char *priority = vxc_logger_priority(level);
+    const size_t size = strlen(priority);
+
+    memcpy(line, priority, size);
+    return size;
+}
+
+/* ---- what is chosen ---- */
+
+/* What the process says before it ends at once, line by line. */
+static size_t shape_last(char *out, size_t size, const char *line, size_t line_size);
+
+void vxc_logger_form(enum vxc_log_form chosen)
+{
+    atomic_store(&form, chosen);
+    atomic_store(&to_journal, is_journal(STDERR_FILENO));
+    vxc_say_shape_last(chosen == VXC_LOG_FORM_JSON || atomic_load(&to_journal) ? shape_last : NULL);
+}
+
+bool vxc_logger_is_json(void)
+{
+    return atomic_load(&form) == VXC_LOG_FORM_JSON;
+}
+
+void vxc_logger_set_level(enum vxc_log_level level)
+{
+    atomic_store(&chosen_level, (int)level);
+}
+
+enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with)
+{
+    const int level = atomic_load_explicit(&chosen_level, memory_order_relaxed);
+
+    return level == AS_MADE ? made_with : (enum vxc_log_level)level;
+}
+
+/* ---- lines ---- */
+
+/* One line with its end; returns its bytes. */
+static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
+                    const struct vxc_log_head *head, const char *line, const char *format,
+                    va_list args) __attribute__((format(printf, 7, 0)));
+
+static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
+                    const struct vxc_log_head *head, const char *line, const char *format,
+                    va_list args)
+{
+    size_t used = put_priority(out, level);
+
+    if (json || vxc_logger_is_json()) {
+        used += vxc_log_json(out + used, size - used - 1, head, format, args);
+    } else {
+        const char *text = used > 0 ? line + strlen(head->time) + 1 : line; /* it knows the time */
+        const size_t text_size = strnlen(text, size - used - 1);
+
+        memcpy(out + used, text, text_size);
+        used += text_size;
+    }
+    out[used++] = '\n';
+    return used;
+}
+
+/* An event of this file: nobody has made its text yet. */
+static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
+                        uint64_t node_id, const char *format, ...)
+    __attribute__((format(printf, 6, 7)));
+
+static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
+                        uint64_t node_id, const char *format, ...)
+{
+    char line[VXC_LOG_LINE_SIZE];
+    char time[VXC_LOG_TIME_SIZE];
+    struct vxc_log_head head;
+    va_list args;
+    va_list again;
+
+    va_start(args, format);
+    va_copy(again, args);
+    vxc_log_text(line, time, &head, level, event, node_id, format, args);
+    size = shape(out, size, level, false, &head, line, format, again);
+    va_end(again);
+    va_end(args);
+    return size;
+}
+
+static size_t tell_left_out(char *line, size_t size, uint64_t lines, uint64_t audit_lines)
+{
+    return shape_own(
+        line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&speaker),
+        "lines=%" PRIu64
+        " why=\"the log reader was too slow, or the write failed\" audit_lines=%" PRIu64,
+        lines, audit_lines);
+}
+
+static size_t shape_last(char *out, size_t size, const char *line, size_t line_size)
+{
+    size_t used;
+
+    if (vxc_logger_is_json()) {
+        return shape_own(out, size, VXC_LOG_ERROR, VXC_LOGGED_FATAL, atomic_load(&speaker),
+                         "reason=\"%.*s\"", (int)line_size, line);
+    }
+    used = put_priority(out, VXC_LOG_ERROR);
+    line_size = line_size < size - used - 1 ? line_size : size - used - 1;
+    memcpy(out + used, line, line_size);
+    out[used + line_size] = '\n';
+    return used + line_size + 1;
+}
+
+void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_rank rank, bool json,
+                    const struct vxc_log_head *head, const char *line, const char *format,
+                    va_list args)
+{
+    char whole[LINE_SIZE];
+    const size_t size = shape(whole, sizeof whole, level, json, head, line, format, args);
+
+    atomic_store(&speaker, head->node_id);
+    if (rank != VXC_LOG_ORDINARY) {
+        vxc_say_audit(whole, size, rank == VXC_LOG_OPERATOR_AUDIT, tell_left_out);
+    } else {
+        vxc_say(STDERR_FILENO, whole, size, tell_left_out);
+    }
+}

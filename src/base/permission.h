@@ -1,0 +1,44 @@
+/* Levels of rights: what a request asks for, and what a user is granted.
+ *
+ * Levels up to operator include those below them. Monitor stands apart: it includes only "any", and
+ * operator includes it. A caller's permissions are a set of bits, so a request is checked by one
+ * AND. The numbers are stored and sent, so they never change meaning.
+ */
+#ifndef VXC_BASE_PERMISSION_H
+#define VXC_BASE_PERMISSION_H
+
+#include <stdint.h>
+
+/* X(NAME, number, text) */
+#define VXC_LEVEL_MAP(X)                                                                           \
+    X(ANY, 0, "any")           /* whoever is known here */                                         \
+    X(READ, 1, "read")         /* looks at a namespace */                                          \
+    X(WRITE, 2, "write")       /* changes it */                                                    \
+    X(ADMIN, 3, "admin")       /* ends others' sessions in it */                                   \
+    X(OPERATOR, 4, "operator") /* users, members, snapshots, dumps; all namespaces */              \
+    X(MONITOR, 5, "monitor")   /* metrics on the admin port */
+
+enum vxc_level {
+#define X(NAME, number, text) VXC_LEVEL_##NAME = (number),
+    VXC_LEVEL_MAP(X)
+#undef X
+};
+
+/* The bit that a request of this level asks for. */
+#define VXC_LEVEL_BIT(level) (1u << (level))
+#define VXC_RIGHTS_ALL       ((2u << VXC_LEVEL_MONITOR) - 1u)
+
+/* The bits that a grant of this level gives. */
+static inline uint8_t vxc_level_bits(enum vxc_level level)
+{
+    switch (level) {
+    case VXC_LEVEL_OPERATOR:
+        return VXC_RIGHTS_ALL;
+    case VXC_LEVEL_MONITOR:
+        return VXC_LEVEL_BIT(VXC_LEVEL_MONITOR) | VXC_LEVEL_BIT(VXC_LEVEL_ANY);
+    default:
+        return (uint8_t)((2u << level) - 1u);
+    }
+}
+
+#endif

@@ -1,0 +1,21 @@
+/* The memory that this process uses. memory_limit.h has the memory that it may use. */
+#ifndef VXC_BASE_SYSTEM_MEMORY_USAGE_H
+#define VXC_BASE_SYSTEM_MEMORY_USAGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bytes of anonymous memory that this process has resident; 0 = unknown. */
+uint64_t vxc_machine_memory_used(void);
+
+/* Bytes of mapped files that it has resident; 0 = unknown. */
+uint64_t vxc_machine_memory_mapped(void);
+
+/* Page faults of one of its threads that have read the disk; 0 = none, or unknown. */
+uint64_t vxc_machine_major_faults(int thread_id);
+
+/* Sets whether this process may get new transparent huge pages; it keeps those that it has. Returns
+ * whether the setting changed. */
+bool vxc_machine_allow_huge_pages(bool allowed);
+
+#endif

@@ -1,0 +1,31 @@
+/* An episode: a period in which a condition holds, such as a slow disk or a full one.
+ *
+ * It is reported once when it begins and once when it ends, even if the condition flaps. The caller
+ * supplies the clock. */
+#ifndef VXC_BASE_TIMING_EPISODE_H
+#define VXC_BASE_TIMING_EPISODE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct vxc_episode {
+    bool seen; /* the condition has held since `since_ms`, with gaps shorter than `quiet_ms` */
+    bool told; /* the beginning has been reported */
+    uint64_t since_ms;
+    uint64_t last_ms; /* when the condition last held */
+};
+
+enum vxc_news { VXC_NEWS_NONE, VXC_NEWS_BEGINS, VXC_NEWS_ENDS };
+
+/* Records whether the condition holds now. The episode begins once the condition has lasted for
+ * `after_ms`, and ends once it has been absent for `quiet_ms`. */
+enum vxc_news vxc_episode_follow(struct vxc_episode *episode, bool holds, uint64_t now_ms,
+                                 uint64_t after_ms, uint64_t quiet_ms);
+
+/* The time since the condition first held; also valid when the episode has just ended. */
+static inline uint64_t vxc_episode_ms(const struct vxc_episode *episode, uint64_t now_ms)
+{
+    return now_ms - episode->since_ms;
+}
+
+#endif

@@ -1,0 +1,625 @@
+#include "client/connection/router.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "base/site.h"
+#include "base/timing/backoff.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
+                    uint32_t random_seed, struct vxc_error *err)
+{
+    struct vxc_endpoint given[VXC_ENDPOINTS_MAX];
+    size_t count;
+    const int rv = vxc_endpoints_parse(endpoints, given, &count, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    *router = (struct vxc_router){
+        .given_count = count, .count = count, .fixed = fixed, .random = random_seed | 1};
+    for (size_t i = 0; i < count; i++) {
+        router->places[i].endpoint = given[i];
+    }
+    return 0;
+}
+
+/* ---- the list ---- */
+
+/* Its index, or `count`. */
+static size_t find(const struct vxc_router *router, const struct vxc_endpoint *endpoint)
+{
+    size_t i = 0;
+
+    while (i < router->count && !vxc_endpoints_equal(&router->places[i].endpoint, endpoint)) {
+        i++;
+    }
+    return i;
+}
+
+/* Its index, found or added; `count` when there is no room for it. */
+static size_t find_or_add(struct vxc_router *router, const struct vxc_endpoint *endpoint)
+{
+    const size_t i = find(router, endpoint);
+
+    if (i < router->count || router->fixed || i == VXC_ROUTER_PLACES_MAX ||
+        i - router->given_count == VXC_CLIENT_LEARNED_MAX) {
+        return i;
+    }
+    router->places[i] = (struct vxc_router_place){.endpoint = *endpoint};
+    router->count++;
+    return i;
+}
+
+/* An address that a server sent. */
+static bool read_address(struct vxc_slice address, struct vxc_endpoint *endpoint)
+{
+    struct vxc_endpoint list[VXC_ENDPOINTS_MAX];
+    char text[sizeof *endpoint + 4]; /* a host in brackets, a colon and a port */
+    size_t count;
+
+    if (address.size == 0 || address.size >= sizeof text ||
+        memchr(address.data, '\0', address.size) != NULL) {
+        return false;
+    }
+    memcpy(text, address.data, address.size);
+    text[address.size] = '\0';
+    if (vxc_endpoints_parse(text, list, &count, NULL) != 0 || count != 1) {
+        return false;
+    }
+    *endpoint = list[0];
+    return true;
+}
+
+static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice *addresses,
+                     size_t count)
+{
+    struct vxc_endpoint other;
+
+    for (size_t i = 0; i < count; i++) {
+        if (read_address(addresses[i], &other) && vxc_endpoints_equal(endpoint, &other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Is this the address of a configured endpoint other than the current one? */
+static bool names_other_endpoint(const struct vxc_router *router, const char *address)
+{
+    struct vxc_endpoint named;
+    const size_t at =
+        read_address(vxc_slice_of_string(address), &named) ? find(router, &named) : router->count;
+
+    return at < router->given_count && at != router->at;
+}
+
+void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count)
+{
+    size_t kept = router->given_count, at = router->at;
+    struct vxc_endpoint endpoint;
+
+    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
+    if (router->fixed) {
+        return;
+    }
+    /* Where we are is kept in any case: there is a connection to it. */
+    for (size_t i = router->given_count; i < router->count; i++) {
+        if (i != router->at && !is_among(&router->places[i].endpoint, addresses, count)) {
+            continue;
+        }
+        at = i == router->at ? kept : at;
+        router->places[kept++] = router->places[i];
+    }
+    router->count = kept;
+    router->at = at;
+    for (size_t i = 0; i < count; i++) {
+        if (read_address(addresses[i], &endpoint)) {
+            (void)find_or_add(router, &endpoint); /* without room it is passed over */
+        }
+    }
+}
+
+void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
+                           size_t count)
+{
+    struct vxc_endpoint endpoint;
+
+    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
+    for (size_t i = 0; i < count; i++) {
+        if (read_address(addresses[i], &endpoint)) {
+            const size_t at = find_or_add(router, &endpoint);
+
+            if (at == router->count) {
+                vxc_router_learn(router, addresses, count);
+                return;
+            }
+        }
+    }
+}
+
+void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
+                            const bool *remote, size_t count, bool from_primary)
+{
+    const bool keeps_sites =
+        !from_primary && router->has_members && router->layout == VXC_LAYOUT_SITES;
+    size_t remote_count = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct vxc_endpoint endpoint;
+        const size_t at =
+            read_address(addresses[i], &endpoint) ? find(router, &endpoint) : router->count;
+
+        if (at < router->count) {
+            router->places[at].remote = remote[i];
+        }
+        remote_count += remote[i];
+    }
+    router->layout = remote_count > 0 || keeps_sites ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
+    router->has_nearby = count - remote_count > 1;
+    router->has_members = true;
+}
+
+void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site)
+{
+    if (router->layout == VXC_LAYOUT_UNKNOWN && site.size > 0 &&
+        !vxc_slice_equal(site, vxc_slice_of_string(VXC_SITE_DEFAULT))) {
+        router->layout = VXC_LAYOUT_SITES;
+    }
+}
+
+void vxc_router_add(struct vxc_router *router, const char *address)
+{
+    struct vxc_endpoint endpoint;
+
+    if (read_address(vxc_slice_of_string(address), &endpoint)) {
+        (void)find_or_add(router, &endpoint); /* a full list stays as it is */
+    }
+}
+
+/* ---- where and when ---- */
+
+const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router)
+{
+    return &router->places[router->at].endpoint;
+}
+
+uint64_t vxc_router_due_ms(const struct vxc_router *router)
+{
+    return router->places[router->at].due_ms;
+}
+
+bool vxc_router_has_others(const struct vxc_router *router)
+{
+    return router->count > 1;
+}
+
+/* Doubles `first_ms` for each failure of the current address. */
+static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first_ms)
+{
+    return vxc_backoff_delay(first_ms, VXC_CLIENT_TIMEOUT_GROWTH_MAX * first_ms,
+                             router->places[router->at].failures);
+}
+
+/* The limit, doubled by each failure of the place, if there is something else to be tried. */
+static uint64_t patience_ms(const struct vxc_router *router, uint64_t limit_ms, bool has_others)
+{
+    limit_ms = grown_timeout_ms(router, limit_ms);
+    if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_ALONE) {
+        limit_ms = VXC_CLIENT_CONNECT_MS_ALONE;
+    }
+    return router->attempt_ms_max != 0 ? vxc_min_u64(limit_ms, router->attempt_ms_max) : limit_ms;
+}
+
+uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last)
+{
+    return patience_ms(router, VXC_CLIENT_CONNECT_MS, !is_last || vxc_router_has_others(router));
+}
+
+uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent)
+{
+    return patience_ms(router, is_silent ? VXC_CLIENT_LOOKUP_MS_SILENT : VXC_CLIENT_LOOKUP_MS,
+                       vxc_router_has_others(router));
+}
+
+uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
+{
+    if (router->is_scout) { /* a new connection may succeed long before TCP retransmits */
+        return vxc_router_connect_ms(router, true);
+    }
+    return !is_last || vxc_router_has_others(router)
+               ? patience_ms(router, VXC_CLIENT_HELLO_MS, true)
+               : UINT64_MAX;
+}
+
+uint64_t vxc_router_scout_attempt_ms(const struct vxc_router *router,
+                                     const struct vxc_router *scout)
+{
+    const uint64_t ms = grown_timeout_ms(scout, VXC_CLIENT_SCOUT_CONNECT_MS);
+
+    return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
+}
+
+size_t vxc_router_turn(const struct vxc_router *router, size_t addresses)
+{
+    return router->places[router->at].turn % addresses;
+}
+
+bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms)
+{
+    return router->search_began_ms != 0 &&
+           now_ms - router->search_began_ms >= VXC_CLIENT_SEARCH_EAGER_MS;
+}
+
+static uint32_t next_random(struct vxc_router *router)
+{
+    router->random = router->random * 1664525u + 1013904223u;
+    return router->random >> 8;
+}
+
+/* From min to max. Spreads the clients of a node that has ended, guards nothing. */
+static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
+{
+    return min + next_random(router) % (max - min + 1);
+}
+
+static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
+{
+    const struct vxc_router_place *place = &router->places[at];
+
+    return vxc_max_u64(place->due_ms, place->remote ? router->nearby_until_ms : 0);
+}
+
+/* Breaks a tie while the client may depend on a load balancer, where every learned address can cost
+ * a timeout: a configured endpoint follows a learned one, and learned ones take turns. */
+static bool is_preferred(const struct vxc_router *router, size_t at, size_t best)
+{
+    if (router->is_direct || best < router->given_count) {
+        return false;
+    }
+    return at < router->given_count ? router->at >= router->given_count
+                                    : router->places[at].due_ms < router->places[best].due_ms;
+}
+
+/* The place whose time comes first, beginning behind the present one. */
+static void choose(struct vxc_router *router, uint64_t now_ms)
+{
+    uint64_t best_ms = UINT64_MAX;
+    size_t best = router->at;
+
+    for (size_t i = 1; i <= router->count; i++) {
+        const size_t at = (router->at + i) % router->count;
+        const uint64_t due_ms = earliest_ms(router, at);
+        const uint64_t from_ms = due_ms > now_ms ? due_ms : now_ms;
+        if (from_ms < best_ms || (from_ms == best_ms && is_preferred(router, at, best))) {
+            best_ms = from_ms;
+            best = at;
+        }
+    }
+    router->at = best;
+    router->places[best].due_ms = earliest_ms(router, best);
+}
+
+/* Behind a load balancer, only a new connection can lead to another node. It is needed at once if
+ * there is a primary, and otherwise at growing intervals, in case this node is partitioned. */
+bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
+                         uint64_t now_ms)
+{
+    const uint64_t age_ms = now_ms - opened_ms, began_ms = router->search_began_ms;
+    const uint64_t searched_ms = began_ms != 0 && began_ms < opened_ms ? opened_ms - began_ms : 0;
+
+    if (age_ms >= VXC_CLIENT_KEPT_MS_MAX || VXC_PLANTED(search_reconnects)) {
+        return false;
+    }
+    if (primary == NULL) { /* the load balancer may have chosen a node that hangs */
+        return router->is_direct || router->given_count > 1 || router->at >= router->given_count;
+    }
+    return router->is_direct || names_other_endpoint(router, primary) ||
+           (primary[0] == '\0' &&
+            (router->given_count > 1 || age_ms < VXC_CLIENT_KEPT_MS_MIN + 4 * searched_ms));
+}
+
+/* ---- an unreachable primary ---- */
+
+void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term)
+{
+    if (read_address(address, &router->primary.endpoint) && term != router->primary.term) {
+        router->primary.term = term;
+        router->primary.is_unreachable = false; /* even the same node may have restarted */
+    }
+}
+
+void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
+{
+    if (vxc_endpoints_equal(vxc_router_place(router), &router->primary.endpoint)) {
+        router->primary.is_unreachable = !is_reachable;
+    }
+}
+
+/* Later places are preferred, because a configured one may be another name of the primary. */
+const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
+{
+    const struct vxc_router_place *best = NULL;
+
+    for (size_t i = 0; i < router->count; i++) {
+        const struct vxc_router_place *place = &router->places[i];
+
+        if (i != router->at && !vxc_endpoints_equal(&place->endpoint, &router->primary.endpoint) &&
+            (best == NULL || place->failures <= best->failures)) {
+            best = place;
+        }
+    }
+    return best != NULL ? &best->endpoint : NULL;
+}
+
+/* A client that depends on a proxy could not reach the address of another primary either. */
+uint64_t vxc_router_unreachable_term(const struct vxc_router *router)
+{
+    return router->is_direct && router->primary.is_unreachable ? router->primary.term : 0;
+}
+
+/* ---- cluster identity ---- */
+
+bool vxc_cluster_id_is_set(const uint8_t *cluster_id)
+{
+    static const uint8_t none[VXC_ROUTER_CLUSTER_ID_SIZE];
+
+    return memcmp(cluster_id, none, sizeof none) != 0;
+}
+
+bool vxc_router_is_learned(const struct vxc_router *router)
+{
+    return router->pinned || router->at >= router->given_count;
+}
+
+int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err)
+{
+    const bool is_set = vxc_cluster_id_is_set(cluster_id);
+
+    if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
+        return 0;
+    }
+    if (!is_set && router->at < router->given_count) {
+        return 0; /* it says nothing about the cluster */
+    }
+    if (vxc_router_is_learned(router)) {
+        return vxc_error_set(err, VXC_EFOREIGN, "this address was learned from the cluster, but %s",
+                             is_set && vxc_cluster_id_is_set(router->cluster_id)
+                                 ? "leads to a different cluster"
+                                 : "its cluster id cannot be verified yet");
+    }
+    memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
+    router->count = router->given_count;
+    router->layout = VXC_LAYOUT_UNKNOWN;
+    router->is_direct = router->has_members = false;
+    router->primary.term = 0;
+    vxc_redirect_clear(&router->redirect);
+    return 0;
+}
+
+int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
+                      struct vxc_error *err)
+{
+    /* A node without state has no cluster id yet, and is compared with the current cluster. */
+    const uint64_t highest = vxc_cluster_id_is_set(cluster_id)
+                                 ? vxc_epochs_highest(&router->epochs, cluster_id)
+                                 : vxc_router_epoch(router);
+    int rv;
+
+    if (epoch < highest && !VXC_PLANTED(sites_client_goes_back)) {
+        router->outdated = *vxc_router_place(router);
+        router->outdated_epoch = epoch;
+        return vxc_error_set(err, VXC_ECONFLICT,
+                             "the node is in epoch %" PRIu64
+                             ", but a site failover has started epoch %" PRIu64,
+                             epoch, highest);
+    }
+    rv = vxc_router_verify(router, cluster_id, err);
+    if (rv != 0) {
+        return rv;
+    }
+    router->outdated_epoch = 0;
+    router->is_direct = router->is_direct || router->at >= router->given_count;
+    if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
+        vxc_router_note_epoch(router, epoch);
+    }
+    return 0;
+}
+
+uint64_t vxc_router_epoch(const struct vxc_router *router)
+{
+    return vxc_epochs_highest(&router->epochs, router->cluster_id);
+}
+
+void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
+{
+    /* After a failover, the delays and the redirect describe a cluster that no longer exists. */
+    if (epoch > vxc_epoch_of(vxc_router_epoch(router))) {
+        for (size_t i = 0; i < router->count; i++) {
+            router->places[i].due_ms = 0;
+        }
+        router->search_began_ms = 0;
+        vxc_redirect_clear(&router->redirect);
+    }
+    vxc_epochs_note(&router->epochs, router->cluster_id, epoch);
+}
+
+bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err)
+{
+    char text[VXC_ENDPOINT_TEXT_SIZE];
+
+    if (router->outdated_epoch == 0) {
+        return false;
+    }
+    vxc_endpoint_format(&router->outdated, text);
+    (void)vxc_error_set(err, VXC_ENOTPRIMARY,
+                        "no usable node in epoch %" PRIu64 ": %s is in the older epoch %" PRIu64
+                        ", from before a site failover; check that the active site is reachable",
+                        vxc_epoch_of(vxc_router_epoch(router)), text, router->outdated_epoch);
+    return true;
+}
+
+void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
+{
+    if (vxc_cluster_id_is_set(cluster_id)) {
+        memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
+        router->pinned = true;
+    }
+}
+
+/* ---- what became of it ---- */
+
+void vxc_router_begin(struct vxc_router *router)
+{
+    router->places[router->at].bars = router->places[router->at].is_queued = false;
+}
+
+void vxc_router_queued(struct vxc_router *router)
+{
+    router->places[router->at].is_queued = true;
+}
+
+bool vxc_router_barred(struct vxc_router *router)
+{
+    router->places[router->at].bars = true;
+    for (size_t i = 0; i < router->count; i++) {
+        if (!router->places[i].bars) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void vxc_router_found(struct vxc_router *router)
+{
+    for (size_t i = router->given_count; !router->is_direct && i < router->count; i++) {
+        router->places[i].failures = 0; /* or the next search starts with the longest timeouts */
+    }
+    router->places[router->at].failures = 0;
+    router->places[router->at].due_ms = 0;
+    router->search_began_ms = 0;
+    router->was_found = true;
+    router->primary.is_unreachable = false;
+    vxc_redirect_clear(&router->redirect);
+}
+
+void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
+{
+    struct vxc_router_place *place = &router->places[router->at];
+    const uint64_t first_ms =
+        router->is_scout ? VXC_CLIENT_SCOUT_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
+    uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, place->failures);
+
+    /* Where nobody answers, the next attempt costs time again: the others come first. */
+    if (silent && vxc_router_has_others(router)) {
+        delay_ms = VXC_CLIENT_RECONNECT_MS_MAX;
+    }
+    place->failures++;
+    place->turn++;
+    place->due_ms = now_ms + vxc_backoff_jitter(delay_ms, next_random(router));
+    choose(router, now_ms);
+    if (place->is_queued && vxc_endpoints_equal(&place->endpoint, &router->redirect.primary)) {
+        vxc_router_go(router, &router->redirect.follower);
+    }
+}
+
+static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
+{
+    const uint64_t times = vxc_router_is_slowed(router, now_ms) ? VXC_CLIENT_SEARCH_LAZY_TIMES : 1;
+
+    if (router->search_began_ms == 0) {
+        router->search_began_ms = now_ms;
+    }
+    return chance(router, times * VXC_CLIENT_SEARCH_MS_MIN, times * VXC_CLIENT_SEARCH_MS_MAX);
+}
+
+void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
+{
+    struct vxc_router_place *place = &router->places[router->at];
+
+    place->failures = 0;
+    place->turn++; /* behind its name there may be another node */
+    place->due_ms = now_ms + search_delay_ms(router, now_ms);
+}
+
+/* The primary answered, but cannot serve yet. */
+static bool is_temporary(int why)
+{
+    return why == VXC_EBUSY || why == VXC_ENOQUORUM || why == VXC_EUNKNOWN || why == VXC_ENOSPC ||
+           why == VXC_ENOMEM;
+}
+
+void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason)
+{
+    if (is_temporary(why)) {
+        vxc_redirect_clear(&router->redirect);
+    } else if (why != VXC_ENOTPRIMARY) {
+        vxc_redirect_failed(&router->redirect, vxc_router_place(router), reason);
+    }
+}
+
+void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary)
+{
+    if (router->was_found && router->has_nearby && why != VXC_ETIMEOUT && why != VXC_ECONFLICT) {
+        router->nearby_until_ms = now_ms + VXC_CLIENT_NEARBY_MS;
+    }
+    router->was_found = false;
+    if (router->returning) {
+        router->returning = false;
+        router->places[0].failures = 0; /* a silent node gets only the shortest timeouts */
+        vxc_router_go(router, &router->places[0].endpoint);
+    } else if (why == VXC_ENOTPRIMARY) {
+        vxc_router_refused(router, now_ms, primary);
+    } else if (is_temporary(why)) {
+        vxc_router_postponed(router, now_ms);
+    } else {
+        vxc_router_failed(router, now_ms, why == VXC_ETIMEOUT);
+    }
+}
+
+void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary)
+{
+    struct vxc_endpoint named;
+    const bool is_named = read_address(vxc_slice_of_string(primary), &named);
+
+    router->is_direct = router->is_direct || names_other_endpoint(router, primary);
+    vxc_router_postponed(router, now_ms);
+    vxc_redirect_refused(&router->redirect, vxc_router_place(router), is_named ? &named : NULL);
+    if (is_named) {
+        const size_t at = find_or_add(router, &named);
+        if (at == router->count) {
+            vxc_redirect_failed(&router->redirect, &named, "it is not a configured endpoint");
+        } else if (at != router->at &&
+                   (router->places[at].due_ms <= now_ms || router->places[at].is_queued)) {
+            router->at = at;
+            router->places[at].due_ms = vxc_min_u64(router->places[at].due_ms, now_ms);
+            return;
+        }
+    }
+    choose(router, now_ms);
+}
+
+/* ---- shortcuts ---- */
+
+void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint)
+{
+    const size_t at = find(router, endpoint);
+
+    if (at < router->count) {
+        router->at = at;
+        router->places[at].due_ms = 0;
+    }
+}
+
+bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary)
+{
+    return router->at != 0 && (is_primary || router->at >= router->given_count);
+}
+
+void vxc_router_return(struct vxc_router *router)
+{
+    router->returning = true;
+    router->was_found = false; /* the first endpoints may be in another site */
+}

@@ -1,0 +1,611 @@
+/* The socket of a client: where to connect and when, reading, writing. */
+#include "client/client_internal.h"
+
+#include "base/minmax.h"
+#include "base/timing/backoff.h"
+#include "tls/stream.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#define READS_PER_TURN  16 /* then deadlines and the caller get their turn */
+#define PARTS_PER_WRITE 16
+
+/* ---- where and when ---- */
+
+static void go_on(struct vxc_client *client)
+{
+    vxc_endpoint_format(vxc_router_place(&client->router), client->endpoint_text);
+    client->connect_due_ms = vxc_router_due_ms(&client->router);
+    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+}
+
+void vxc_socket_close(struct vxc_client *client)
+{
+    if (client->fd >= 0) {
+        (void)close(client->fd); /* nothing more is expected from it */
+        client->fd = -1;
+    }
+    if (client->looking_up) {
+        (void)vxc_lookup_end(&client->lookup, NULL, NULL); /* whatever it would have found */
+    }
+    vxc_tunnel_close(client);
+    vxc_path_check_stop(client);
+    client->connecting = client->looking_up = client->tls.shaking = false;
+}
+
+static const char *without_endpoint(const struct vxc_client *client, const char *reason)
+{
+    const size_t size = strlen(client->endpoint_text);
+
+    return strncmp(reason, client->endpoint_text, size) == 0 && strncmp(reason + size, ": ", 2) == 0
+               ? reason + size + 2
+               : reason;
+}
+
+static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, int why)
+{
+    if (why == VXC_ENOTPRIMARY && vxc_core_was_hello_rejected(client->core)) {
+        return VXC_FAILURE_DISCOVERING;
+    }
+    if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY || why == VXC_ECONFLICT) {
+        return VXC_FAILURE_OTHER;
+    }
+    if (client->tls.shaking) {
+        return vxc_tls_stream_problem(client->tls.stream)[0] != '\0' ? VXC_FAILURE_CERTIFICATE
+                                                                     : VXC_FAILURE_HANDSHAKE;
+    }
+    return why != VXC_ECLOSED && vxc_core_state(client->core) == VXC_CORE_HELLO
+               ? VXC_FAILURE_HANDSHAKE
+               : VXC_FAILURE_OTHER;
+}
+
+/* Drops the connection, or what was to become one; where the next one goes follows from why. The
+ * reason stays in client->error. */
+static void disconnect(struct vxc_client *client, int why)
+{
+    struct vxc_error reason = client->error; /* callbacks may bring another one */
+    const uint64_t now_ms = vxc_client_now_ms(client);
+    const bool denied_by_primary =
+        why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
+
+    client->disconnect_cause = disconnect_cause(client, why);
+    vxc_parking_on_disconnect(client, why);
+    vxc_scouts_on_disconnect(client, why);
+    if (why == VXC_EDENIED || why == VXC_ELIMIT) {
+        vxc_kept_close(client);
+    } else if (!vxc_kept_add(client, why) && why == VXC_ETIMEOUT &&
+               vxc_core_state(client->core) <= VXC_CORE_HELLO) {
+        client->tls.slow += client->tls.stream != NULL;
+    }
+    vxc_socket_close(client);
+    client->addresses_left = 0;
+    /* However it ended: it had said that it is not the primary. */
+    why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
+    if (denied_by_primary) {
+        vxc_router_found(&client->router); /* the next attempt goes there again */
+    } else {
+        vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
+        vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
+    }
+    go_on(client);
+    vxc_core_on_disconnected(client->core, reason.text);
+}
+
+static void disconnect_because(struct vxc_client *client, int why, const char *text)
+{
+    (void)vxc_error_set(&client->error, VXC_ECLOSED, "%s: %s", client->endpoint_text, text);
+    disconnect(client, why);
+}
+
+static void disconnect_unreachable(struct vxc_client *client, int why, const char *text)
+{
+    vxc_router_note_reachable(&client->router, false);
+    disconnect_because(client, why, text);
+}
+
+/* The server refuses what only the user can mend: client->error says it. */
+static void disconnect_refused(struct vxc_client *client, int why)
+{
+    const bool by_all = vxc_router_barred(&client->router);
+
+    client->refusal = client->error;
+    client->refusal.code = VXC_ECLOSED;
+    disconnect(client, why);
+    client->refusal_cause = client->disconnect_cause == VXC_FAILURE_CERTIFICATE
+                                ? VXC_FAILURE_CERTIFICATE
+                                : VXC_FAILURE_HANDSHAKE;
+    if (by_all && client->heeds_refusals) {
+        vxc_core_hurry(client->core, vxc_client_now_ms(client));
+    }
+}
+
+void vxc_socket_on_members(void *data, const struct vxc_slice *addresses, size_t count)
+{
+    struct vxc_client *client = data;
+
+    if (vxc_core_server(client->core)->primary) {
+        vxc_router_learn(&client->router, addresses, count);
+    } else {
+        vxc_router_learn_more(&client->router, addresses, count);
+    }
+    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+}
+
+/* ---- what arrives ---- */
+
+/* Replies and events for the core; false: the connection has ended. */
+static bool take(struct vxc_client *client, struct vxc_slice bytes)
+{
+    struct vxc_error err = {0};
+    const int rv = vxc_core_input(client->core, bytes, vxc_client_now_ms(client), &err);
+
+    if (rv == VXC_EDENIED) {
+        disconnect_because(client, rv, err.text);
+        vxc_tls_context_mark_denied(client->tls.context);
+        vxc_denial_begin(client, err.text);
+        return false;
+    }
+    if (rv != 0) {
+        (void)vxc_error_prefix(&err, "%s", client->endpoint_text);
+        client->error = err;
+        client->found_other_cluster = rv == VXC_EFOREIGN && client->router.pinned;
+        if (rv == VXC_EUNSUPPORTED || rv == VXC_EVERSION || client->found_other_cluster) {
+            disconnect_refused(client, rv);
+        } else {
+            disconnect(client, rv);
+        }
+        return false;
+    }
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
+        vxc_kept_close(client);
+    }
+    if (vxc_core_state(client->core) == VXC_CORE_READY) {
+        client->tls.slow = 0;
+        client->refusal.code = 0;
+        client->heeds_refusals = false;
+        if (!vxc_core_is_searching(client->core)) {
+            vxc_router_found(&client->router);
+        }
+        vxc_denial_on_input(client);
+    }
+    return true;
+}
+
+/* The same within TLS. */
+static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
+{
+    struct vxc_slice opened;
+
+    do {
+        struct vxc_error err = {0};
+        const int rv = vxc_tunnel_open(client, &bytes, &opened, &err);
+
+        if (rv != 0) {
+            disconnect_because(client, VXC_ECLOSED, err.text);
+            return false;
+        }
+        if (opened.size > 0 && !take(client, opened)) {
+            return false;
+        }
+    } while (opened.size == VXC_CLIENT_READ_SIZE);
+    return true;
+}
+
+/* ---- getting there ----
+ *
+ *     no connection ── it is time ──→ its name is looked up ──→ its addresses are tried, one by one
+ *
+ * Between two descriptors there is a turn without one: a program that waits for them in a loop of
+ * its own might take the next one for the last one, for it may well have the same number.
+ */
+
+static void go_on_soon(struct vxc_client *client)
+{
+    client->connect_due_ms = vxc_client_now_ms(client);
+}
+
+static void begin_lookup(struct vxc_client *client)
+{
+    struct vxc_error err = {0};
+    int rv;
+
+    go_on(client);
+    rv = vxc_identity_load(client, &err);
+    if (rv == VXC_ENOMEM) {
+        disconnect_because(client, rv, err.text);
+        return;
+    }
+    if (rv != 0) {
+        vxc_denial_begin(client, err.text);
+        return;
+    }
+    vxc_router_begin(&client->router);
+    rv = vxc_lookup_begin(&client->lookup, vxc_router_place(&client->router)->host, &client->error);
+    if (rv != 0) {
+        disconnect(client, VXC_ECLOSED); /* another place may need no look-up */
+        return;
+    }
+    client->looking_up = true;
+    client->connect_due_ms =
+        vxc_client_now_ms(client) + vxc_router_lookup_ms(&client->router, client->names_are_silent);
+}
+
+static void finish_lookup(struct vxc_client *client)
+{
+    const bool had_fd = client->lookup.fd >= 0;
+    struct vxc_error err = {0};
+    int rv;
+
+    if (!vxc_lookup_is_over(&client->lookup)) {
+        if (vxc_client_now_ms(client) >= client->connect_due_ms) {
+            client->names_are_silent = true;
+            /* It goes on, and its answer is there when we come back: this place costs no more
+             * time. */
+            disconnect_because(client, VXC_ECLOSED, "host name lookup timed out");
+        }
+        return;
+    }
+    client->looking_up = false;
+    client->names_are_silent = client->names_are_silent && !had_fd;
+    rv = vxc_lookup_end(&client->lookup, &client->addresses, &err);
+    if (rv != 0) {
+        disconnect_unreachable(client, rv, err.text);
+        return;
+    }
+    client->addresses_left = client->addresses.count;
+    client->address_at = vxc_router_turn(&client->router, client->addresses.count);
+    if (had_fd) {
+        go_on_soon(client);
+    }
+}
+
+/* A node that has just become the primary shakes hands with all clients of the old one: whoever
+ * leaves too early comes again and again. */
+static uint64_t shake_ms(const struct vxc_client *client)
+{
+    return vxc_backoff_delay(VXC_TLS_PATIENCE_MS_MIN, VXC_TLS_PATIENCE_MS_MAX, client->tls.slow);
+}
+
+static void await_handshake(struct vxc_client *client)
+{
+    client->addresses_left = 0;
+    client->connect_due_ms = vxc_client_now_ms(client) + shake_ms(client);
+}
+
+/* The next address, and those behind it when it fails at once. */
+static void begin_connect(struct vxc_client *client)
+{
+    const struct vxc_endpoint *place = vxc_router_place(&client->router);
+    int error = 0;
+
+    client->pid = getpid();
+    while (client->fd < 0 && client->addresses_left > 0) {
+        client->address = client->addresses.list[client->address_at];
+        if (!vxc_kept_take(client)) {
+            client->kept_bytes = 0;
+            client->opened_ms = vxc_client_now_ms(client);
+            client->fd = vxc_address_connect(&client->address, place->port);
+            error = errno;
+        }
+        client->address_at = (client->address_at + 1) % client->addresses.count;
+        client->addresses_left--;
+    }
+    if (client->fd < 0 && (error == EMFILE || error == ENFILE)) {
+        vxc_kept_close(client);
+        disconnect_because(client, VXC_ECLOSED, strerror(error));
+        return;
+    }
+    if (client->fd < 0) {
+        disconnect_unreachable(client, VXC_ECLOSED, strerror(error));
+        return;
+    }
+    client->connecting = true;
+    if (client->tls.shaking) {
+        await_handshake(client);
+        return;
+    }
+    client->connect_due_ms = vxc_client_now_ms(client) +
+                             vxc_router_connect_ms(&client->router, client->addresses_left == 0);
+}
+
+/* The node has yet to finish its side of a TLS handshake. A slow one is worth a longer wait. */
+static uint64_t hello_ms(const struct vxc_client *client)
+{
+    const uint64_t ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
+    const uint64_t took_ms =
+        client->kept_bytes == 0 ? vxc_client_now_ms(client) - client->opened_ms : 0;
+
+    return client->tls.stream == NULL ? ms
+                                      : vxc_max_u64(ms, vxc_min_u64(shake_ms(client) + 2 * took_ms,
+                                                                    VXC_TLS_PATIENCE_MS_MAX));
+}
+
+/* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
+static bool arrive(struct vxc_client *client)
+{
+    const int rv = vxc_identity_check_transport(client);
+
+    if (rv != 0) {
+        disconnect_refused(client, rv);
+        return false;
+    }
+    client->connecting = false;
+    client->reached = true;
+    client->looked_ms = vxc_client_now_ms(client);
+    client->addresses_left = 0;
+    vxc_core_set_hello_ms(client->core, hello_ms(client));
+    vxc_core_on_connected(client->core, vxc_client_now_ms(client));
+    vxc_core_set_sent_bytes(client->core, client->kept_bytes);
+    return true;
+}
+
+static void go_on_shaking(struct vxc_client *client)
+{
+    struct vxc_slice rest;
+    const int rv = vxc_tunnel_shake(client, &rest);
+
+    if (rv == VXC_EBUSY && vxc_client_now_ms(client) < client->connect_due_ms) {
+        return;
+    }
+    if (rv == VXC_EBUSY) {
+        disconnect_because(client, VXC_ETIMEOUT, "TLS handshake timed out");
+    } else if (rv != 0) {
+        (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
+        if (rv == VXC_EPROTO) {
+            disconnect_refused(client, VXC_ECLOSED);
+        } else {
+            disconnect(client, VXC_ECLOSED);
+        }
+    } else {
+        client->tls.shaking = false;
+        if (arrive(client)) {
+            (void)take_sealed(client,
+                              rest); /* nothing, of a node of ours: it waits for the hello */
+        }
+    }
+}
+
+static void begin_shaking(struct vxc_client *client)
+{
+    const int rv = vxc_tunnel_begin(client);
+
+    if (rv != 0) {
+        (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
+        disconnect(client, rv);
+        return;
+    }
+    client->tls.shaking = client->reached = true;
+    await_handshake(client);
+    go_on_shaking(client);
+}
+
+static void finish_connect(struct vxc_client *client)
+{
+    int error;
+
+    if (client->tls.shaking) {
+        go_on_shaking(client);
+        return;
+    }
+    error = vxc_connect_result(client->fd, 0);
+    if (error == EINPROGRESS && vxc_client_now_ms(client) < client->connect_due_ms) {
+        return;
+    }
+    if (error == 0) {
+        vxc_router_note_reachable(&client->router, true);
+    }
+    if (error == 0 && client->tls.context != NULL && client->tls.stream == NULL) {
+        begin_shaking(client);
+    } else if (error == 0) {
+        (void)arrive(client);
+    } else if (client->addresses_left > 0) {
+        vxc_socket_close(client);
+        go_on_soon(client);
+    } else if (error == EINPROGRESS) {
+        disconnect_unreachable(client, VXC_ETIMEOUT, "connection attempt timed out");
+    } else {
+        disconnect_unreachable(client, VXC_ECLOSED, strerror(error));
+    }
+}
+
+static void get_there(struct vxc_client *client)
+{
+    if (client->connecting) {
+        finish_connect(client);
+        return;
+    }
+    if (vxc_denial_holds(client)) {
+        return;
+    }
+    if (!client->looking_up && client->addresses_left == 0 &&
+        vxc_client_now_ms(client) >= client->connect_due_ms) {
+        begin_lookup(client);
+    }
+    if (client->looking_up) {
+        const bool at_once = client->lookup.fd < 0;
+        finish_lookup(client);
+        if (!at_once) {
+            return;
+        }
+    }
+    if (client->addresses_left > 0) {
+        begin_connect(client);
+    }
+    if (client->connecting) {
+        finish_connect(client); /* on this machine it takes no time */
+    }
+}
+
+const char *vxc_socket_waits_for(const struct vxc_client *client)
+{
+    return client->looking_up    ? "host name lookup is still in progress"
+           : client->tls.shaking ? "no response to the TLS handshake"
+           : client->connecting  ? "no response to the connection attempt"
+                                 : "";
+}
+
+/* ---- bytes ---- */
+
+static void read_socket(struct vxc_client *client)
+{
+    uint8_t *buffer = client->tls.stream == NULL ? client->read_buffer : client->tls.read_buffer;
+
+    for (int i = 0; i < READS_PER_TURN; i++) {
+        const uint64_t before_ms = vxc_client_now_ms(client);
+        const ssize_t got = recv(client->fd, buffer, VXC_CLIENT_READ_SIZE, 0);
+        const struct vxc_slice bytes = vxc_slice(buffer, got < 0 ? 0 : (size_t)got);
+        if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+            client->looked_ms = before_ms;
+            return;
+        }
+        if (got <= 0) {
+            disconnect_because(client, VXC_ECLOSED,
+                               got == 0 ? "the server closed the connection" : strerror(errno));
+            return;
+        }
+        if (!(client->tls.stream == NULL ? take(client, bytes) : take_sealed(client, bytes))) {
+            return;
+        }
+        if ((size_t)got < VXC_CLIENT_READ_SIZE) {
+            return;
+        }
+    }
+}
+
+/* 0, VXC_EBUSY: the rest has to wait; VXC_ECLOSED with errno set. */
+static int write_socket(struct vxc_client *client)
+{
+    if (client->tls.stream != NULL) {
+        return vxc_tunnel_write(client);
+    }
+    while (vxc_core_has_output(client->core)) {
+        struct vxc_slice parts[PARTS_PER_WRITE];
+        struct iovec vectors[PARTS_PER_WRITE];
+        const size_t count = vxc_core_output(client->core, parts, PARTS_PER_WRITE);
+        const struct msghdr message = {.msg_iov = vectors, .msg_iovlen = count};
+
+        for (size_t i = 0; i < count; i++) {
+            /* sendmsg reads only, but its type does not say so */
+            union {
+                const uint8_t *in;
+                void *out;
+            } address = {.in = parts[i].data};
+            vectors[i] = (struct iovec){.iov_base = address.out, .iov_len = parts[i].size};
+        }
+        const uint64_t before_ms = vxc_client_now_ms(client);
+        const ssize_t sent = sendmsg(client->fd, &message, MSG_NOSIGNAL);
+        if (sent < 0) {
+            return errno == EAGAIN || errno == EINTR ? VXC_EBUSY : VXC_ECLOSED;
+        }
+        vxc_core_sent(client->core, (size_t)sent, before_ms);
+    }
+    return 0;
+}
+
+/* The unread input may contain the server's announcement of this close. */
+static void on_write_error(struct vxc_client *client, int error)
+{
+    uint8_t byte;
+
+    while (client->fd >= 0 && recv(client->fd, &byte, 1, MSG_PEEK) > 0) {
+        read_socket(client);
+    }
+    if (client->fd >= 0) {
+        disconnect_because(client, VXC_ECLOSED, strerror(error));
+    }
+}
+
+bool vxc_socket_write(struct vxc_client *client)
+{
+    return client->fd < 0 || client->connecting || write_socket(client) == 0;
+}
+
+int vxc_socket_fd(const struct vxc_client *client)
+{
+    return client->looking_up ? client->lookup.fd : client->fd;
+}
+
+short vxc_socket_events(const struct vxc_client *client)
+{
+    if (client->looking_up && client->lookup.fd >= 0) {
+        return POLLIN;
+    }
+    if (client->fd < 0) {
+        return 0;
+    }
+    if (client->connecting && !client->tls.shaking) {
+        return POLLOUT;
+    }
+    return vxc_tunnel_has_output(client) ||
+                   (!client->connecting && vxc_core_has_output(client->core))
+               ? POLLIN | POLLOUT
+               : POLLIN;
+}
+
+uint64_t vxc_socket_due_ms(const struct vxc_client *client)
+{
+    const uint64_t due_ms =
+        vxc_min_u64(vxc_min_u64(vxc_core_due_ms(client->core), vxc_path_check_due_ms(client)),
+                    vxc_min_u64(vxc_scouts_due_ms(client), vxc_parking_due_ms(client)));
+
+    if (client->denial.until_ms != 0) {
+        return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
+    }
+    return (client->fd < 0 || client->connecting) && client->connect_due_ms < due_ms
+               ? client->connect_due_ms
+               : due_ms;
+}
+
+/* ---- a turn ---- */
+
+/* Goes to the node that a scout has found, unless the current one has responded. */
+static void follow_scout(struct vxc_client *client, const struct vxc_endpoint *found)
+{
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO || vxc_core_must_park(client->core)) {
+        return;
+    }
+    if (!vxc_endpoints_equal(found, vxc_router_place(&client->router))) {
+        if (client->fd >= 0 || client->looking_up) {
+            disconnect_because(client, VXC_ECLOSED, "another node responded first");
+        }
+        client->addresses_left = 0;
+    }
+    if (client->fd < 0 && !client->looking_up) {
+        vxc_router_go(&client->router, found);
+        go_on(client);
+    }
+    client->scouts.following = true;
+}
+
+void vxc_socket_turn(struct vxc_client *client)
+{
+    const struct vxc_endpoint *found;
+    struct vxc_error err = {0};
+
+    if (client->fd < 0 || client->connecting) {
+        get_there(client);
+    }
+    if (client->fd >= 0 && !client->connecting) {
+        read_socket(client);
+    }
+    vxc_parking_turn(client);
+    found = vxc_scouts_turn(client);
+    const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
+    if (rv != 0) {
+        disconnect_because(client, rv, err.text);
+    } else if (vxc_path_check_turn(client)) {
+        disconnect_because(client, VXC_ETIMEOUT,
+                           "no response from the server, and it accepts no new connection");
+    }
+    if (found != NULL) {
+        follow_scout(client, found);
+    }
+    if (client->fd >= 0 && !client->connecting && write_socket(client) == VXC_ECLOSED) {
+        on_write_error(client, errno);
+    }
+}

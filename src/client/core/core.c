@@ -1,0 +1,594 @@
+#include "client/core/core.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "client/core/internal.h"
+
+#include <stdio.h>
+
+/* ---- birth and death ---- */
+
+int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **out)
+{
+    struct vxc_core *core = vxc_calloc(1, sizeof *core);
+    const struct vxc_slice name = vxc_slice_of_string(options->client_name);
+
+    if (core == NULL) {
+        return VXC_ENOMEM;
+    }
+    core->options = *options;
+    core->random = options->random_seed | 1;
+    core->next_due_ms = UINT64_MAX;
+    vxc_window_init(&core->window);
+    TAILQ_INIT(&core->pending);
+    TAILQ_INIT(&core->waiters.list);
+    TAILQ_INIT(&core->loans);
+    TAILQ_INIT(&core->held);
+    TAILQ_INIT(&core->session.locks);
+    if (vxc_buffer_append(&core->namespace_name, options->namespace_name.data,
+                          options->namespace_name.size) != 0 ||
+        vxc_buffer_append(&core->client_name, name.data, name.size) != 0) {
+        vxc_core_free(core);
+        return VXC_ENOMEM;
+    }
+    *out = core;
+    return 0;
+}
+
+void vxc_core_free(struct vxc_core *core)
+{
+    struct pending *p;
+
+    if (core == NULL) {
+        return;
+    }
+    vxc_core_release(core);
+    vxc_waiters_recall(core, UINT64_MAX);
+    while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
+        vxc_core_fail(core, p, VXC_ECANCELED,
+                      p->read || !vxc_core_may_have_executed(p)
+                          ? "the client was closed"
+                          : "the client was closed; the write may still take effect");
+    }
+    vxc_core_output_clear(core);
+    vxc_core_forget_locks(core);
+    vxc_buffer_free(&core->namespace_name);
+    vxc_buffer_free(&core->client_name);
+    vxc_buffer_free(&core->token);
+    vxc_buffer_free(&core->session.name);
+    vxc_buffer_free(&core->in);
+    vxc_buffer_free(&core->fragments);
+    vxc_buffer_free(&core->out);
+    vxc_free(core);
+}
+
+/* xorshift: spreads retries, guards nothing. */
+uint32_t vxc_core_random(struct vxc_core *core)
+{
+    core->random ^= core->random << 13;
+    core->random ^= core->random >> 17;
+    core->random ^= core->random << 5;
+    return core->random;
+}
+
+uint32_t vxc_core_next_id(struct vxc_core *core)
+{
+    core->next_request_id++;
+    if (core->next_request_id == 0) { /* 0 marks events */
+        core->next_request_id = 1;
+    }
+    return core->next_request_id;
+}
+
+void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t number, const char *text)
+{
+    const struct vxc_notice notice = {.type = type, .id = id, .number = number, .text = text};
+    vxc_core_tell(core, &notice);
+}
+
+void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice)
+{
+    if (vxc_core_hold_notice(core, notice)) {
+        return;
+    }
+    core->told++;
+    if (core->options.on_notice != NULL) {
+        vxc_core_leave(core);
+        core->options.on_notice(core->options.data, notice);
+        vxc_core_enter(core);
+    }
+}
+
+void vxc_core_leave(struct vxc_core *core)
+{
+    if (core->options.leave != NULL) {
+        core->options.leave(core->options.data);
+    }
+}
+
+void vxc_core_enter(struct vxc_core *core)
+{
+    if (core->options.enter != NULL) {
+        core->options.enter(core->options.data);
+    }
+}
+
+/* ---- requests ---- */
+
+static void leave_state(struct vxc_core *core, struct pending *p)
+{
+    if (p->state == PENDING_SENT) {
+        core->sent_count--;
+        vxc_window_remove(&core->window, p);
+    } else if (p->state == PENDING_QUEUED) {
+        vxc_waiters_leave(core, p);
+    }
+}
+
+void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state)
+{
+    leave_state(core, p);
+    p->state = state;
+    core->sent_count += state == PENDING_SENT;
+    if (state == PENDING_QUEUED) {
+        vxc_waiters_enter(core, p);
+    }
+}
+
+/* Takes the request off the list first: its callback may submit the next one. */
+void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+{
+    struct vxc_reply final = *reply;
+
+    leave_state(core, p);
+    vxc_waiters_forget(core, p);
+    vxc_send_unlink(core, p);
+    core->pending_count--;
+    final.sequence = p->sequence;
+    vxc_core_output_release(core, p);
+    vxc_core_note_lock(core, p, &final);
+    if (p->kind == VXC_KIND_SESSION_CLOSE && final.code == 0) {
+        core->session.is_attached = false;
+    }
+    if (vxc_core_hold_reply(core, p, &final)) {
+        return;
+    }
+    core->told++;
+    vxc_core_leave(core);
+    p->on_reply(p->data, &final);
+    vxc_core_enter(core);
+    vxc_free(p);
+}
+
+void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text)
+{
+    const struct vxc_reply reply = {.code = code, .message = text};
+    vxc_core_finish(core, p, &reply);
+}
+
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason)
+{
+    struct vxc_error unknown = {0};
+
+    vxc_core_move(core, p, PENDING_WAITING); /* this attempt has had no effect */
+    if (code == VXC_EDENIED) {
+        core->denied_kind = p->kind;
+    }
+    if (p->read || !p->ever_sent || VXC_PLANTED(lease_refused_retry_fails)) {
+        vxc_core_fail(core, p, code, reason);
+        return;
+    }
+    (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
+                        "the response was lost and the retry %s (%.400s); the outcome is unknown",
+                        code == VXC_EDENIED ? "was denied" : "failed", reason);
+    vxc_core_fail(core, p, unknown.code, unknown.text);
+}
+
+void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
+{
+    core->state = VXC_CORE_READY;
+    core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
+    core->trouble[0] = '\0';
+    core->searching = core->searching && !core->server.primary;
+    if (core->server.node_id != core->silent_node) {
+        core->silent_count = 0;
+    }
+    vxc_send_waiting(core, now_ms);
+    vxc_core_ask_members(core, now_ms);
+    vxc_core_notice(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
+}
+
+void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
+{
+    if (due_ms < core->next_due_ms) {
+        core->next_due_ms = due_ms;
+    }
+}
+
+/* Puts a request that is complete into the list. */
+static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+{
+    vxc_core_note_release(core, p);
+    p->order = core->next_order++;
+    core->pending_count++;
+    vxc_core_note_due(core, p->deadline_ms);
+    vxc_send_append(core, p, now_ms);
+}
+
+static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
+{
+    struct pending *p = vxc_malloc(sizeof *p + payload.size);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    *p = (struct pending){.kind = kind, .state = PENDING_WAITING, .payload_size = payload.size};
+    if (payload.size > 0) {
+        memcpy(p->payload, payload.data, payload.size);
+    }
+    return p;
+}
+
+static void ignore_reply(void *data, const struct vxc_reply *reply)
+{
+    (void)data;
+    (void)reply;
+}
+
+struct pending *vxc_core_new_internal(const struct vxc_request *request)
+{
+    struct vxc_buffer payload = {0};
+    struct pending *p = vxc_payload_write(request, &payload, NULL) == 0
+                            ? new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload))
+                            : NULL;
+
+    vxc_buffer_free(&payload);
+    return p;
+}
+
+void vxc_core_add_internal(struct vxc_core *core, struct pending *p)
+{
+    p->internal = true;
+    p->sequence = core->session.next_sequence++;
+    p->deadline_ms = UINT64_MAX;
+    p->on_reply = ignore_reply;
+    add_pending(core, p, core->sent_ms); /* an old time only causes an earlier ping */
+}
+
+/* Stale reads fall back to the primary when their node exceeds the limit or changes its epoch. */
+static bool may_return(const struct vxc_core *core, uint64_t now_ms)
+{
+    return (core->max_staleness_ms != 0 || core->was_displaced) && core->options.router != NULL &&
+           now_ms >= core->return_ms &&
+           vxc_router_is_fallback(core->options.router, core->server.primary) &&
+           !vxc_core_needs_primary(core);
+}
+
+/* Leaves the node if this new request is better sent to another one. */
+static void reconsider_node(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+{
+    if (!p->any_node) {
+        core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
+    }
+    if (!vxc_core_may_write(core)) {
+        return;
+    }
+    if (core->provisional && !p->any_node) {
+        vxc_core_start_leaving(core, now_ms);
+    } else if (p->stale && may_return(core, now_ms)) {
+        vxc_router_return(core->options.router);
+        vxc_core_start_leaving(core, now_ms);
+        vxc_core_note_due(core, now_ms);
+    }
+}
+
+int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, uint64_t now_ms,
+                    uint64_t deadline_ms, void *data, vxc_reply_cb on_reply, struct vxc_error *err)
+{
+    const bool read = vxc_operation_is_read(request->operation);
+    const bool sequenced = !read && !vxc_operation_is_of_members(request->operation) &&
+                           core->session.id != 0 && !core->session.lost;
+    const bool stale = read && (request->flags & VXC_REQUEST_STALE) != 0;
+    struct vxc_buffer payload = {0};
+    struct pending *p = NULL;
+    struct vxc_slice lent;
+    size_t lent_at = 0;
+    int rv;
+
+    if (vxc_core_pending(core) - core->waiters.count >= VXC_CLIENT_PENDING_MAX) {
+        return vxc_error_set(err, VXC_EBUSY, "too many requests in flight; the limit is %u",
+                             VXC_CLIENT_PENDING_MAX);
+    }
+    if (!read && core->session.lost) {
+        return vxc_error_set(err, VXC_ESESSION, "the session was lost; open a new session (%s)",
+                             core->session.lost_reason);
+    }
+    rv = vxc_payload_write_around(request, &payload, &lent, &lent_at, err);
+    if (rv == 0) {
+        p = new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload));
+        if (p == NULL) {
+            rv = vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
+        }
+    }
+    vxc_buffer_free(&payload);
+    if (rv != 0) {
+        return rv;
+    }
+    p->read = read;
+    p->on_data = p->kind == VXC_KIND_TRANSACTION || p->kind == VXC_KIND_FENCED_WRITE ||
+                 vxc_op_is_on_data(vxc_message_op(p->kind));
+    p->any_node = stale || request->operation == VXC_CALL_STATUS ||
+                  request->operation == VXC_CALL_SITE_FAILOVER;
+    p->stale = stale;
+    p->sequence = sequenced ? core->session.next_sequence : 0;
+    if (vxc_core_prepare_lock(p, request) != 0) {
+        vxc_free(p);
+        return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
+    }
+    core->session.next_sequence += sequenced;
+    p->deadline_ms = deadline_ms;
+    p->data = data;
+    p->on_reply = on_reply;
+    p->timeout_ms = (uint32_t)vxc_min_u64(vxc_max_u64(deadline_ms, now_ms) - now_ms, UINT32_MAX);
+    p->lent = lent;
+    p->lent_at = lent_at;
+    reconsider_node(core, p, now_ms);
+    add_pending(core, p, now_ms);
+    return 0;
+}
+
+int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms, uint64_t deadline_ms, void *data,
+                           vxc_reply_cb on_reply)
+{
+    struct pending *p = new_pending(VXC_KIND_SESSION_CLOSE, vxc_slice(NULL, 0));
+
+    if (p == NULL) {
+        return VXC_ENOMEM;
+    }
+    /* Not sequenced: the record of what was answered goes with the session. */
+    p->deadline_ms = deadline_ms;
+    p->data = data;
+    p->on_reply = on_reply;
+    core->session.closing = true;
+    add_pending(core, p, now_ms);
+    return 0;
+}
+
+size_t vxc_core_pending(const struct vxc_core *core)
+{
+    return core->pending_count + core->held_replies;
+}
+
+/* ---- the connection ---- */
+
+void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
+{
+    vxc_check(core->state == VXC_CORE_DOWN);
+    core->in.size = core->fragments.size = 0;
+    vxc_core_output_clear(core);
+    core->ping_open = core->leaving = core->renewing = core->denied = core->waives_grace = false;
+    core->hangup_ms = 0;
+    core->members_due_ms = UINT64_MAX;
+    core->sent_ms = now_ms;
+    core->primary_address[0] = '\0';
+    core->session_id = core->members_id = 0;
+    /* A hello creates its namespace and discloses the token, and a learned address may lead to a
+     * different cluster. Such an address gets a hello with neither first. */
+    core->probing = core->options.router != NULL && vxc_router_is_learned(core->options.router) &&
+                    (core->namespace_name.size > 0 || core->token.size > 0);
+    vxc_core_send_hello(core);
+}
+
+/* While the session can be saved, no connection attempt may use up much of its lease. */
+static void limit_attempts(struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+
+    if (core->options.router != NULL) {
+        core->options.router->attempt_ms_max =
+            s->id != 0 && !s->doubtful
+                ? vxc_max_u64(s->timeout_ms / VXC_CLIENT_PINGS_PER_LEASE, VXC_CLIENT_ATTEMPT_MS_MIN)
+                : 0;
+    }
+}
+
+void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
+{
+    const uint64_t sent_end = core->sent_bytes;
+    struct pending *p, *next;
+    char text[VXC_ERROR_TEXT_MAX];
+    const bool was_ready = core->state == VXC_CORE_READY;
+
+    (void)snprintf(core->trouble, sizeof core->trouble, "%s", reason);
+    core->session.is_attached = false;
+    limit_attempts(core);
+    if (core->state == VXC_CORE_DOWN) {
+        return;
+    }
+    core->state = VXC_CORE_DOWN;
+    vxc_core_output_clear(core); /* what was lent needs no copy now */
+    vxc_waiters_recall(core, UINT64_MAX);
+    (void)snprintf(text, sizeof text,
+                   "the connection was lost before the response (%s); the outcome is unknown",
+                   reason);
+    for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        if (p->state == PENDING_WAITING) {
+            continue;
+        }
+        /* A frame whose last byte never left cannot have been carried out. */
+        p->ever_sent = p->ever_sent || p->end_offset <= sent_end;
+        if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
+            vxc_core_move(core, p, PENDING_WAITING);
+        } else {
+            vxc_core_fail(core, p, VXC_EUNKNOWN, text);
+        }
+    }
+    vxc_send_restart(core);
+    if (was_ready || !core->searching) { /* a step of the search is no news */
+        vxc_core_notice(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
+    }
+}
+
+void vxc_core_set_others(struct vxc_core *core, bool others)
+{
+    core->others = others;
+}
+
+void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms)
+{
+    core->max_staleness_ms = staleness_ms;
+}
+
+void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms)
+{
+    core->hello_ms = hello_ms;
+}
+
+bool vxc_core_needs_primary(const struct vxc_core *core)
+{
+    const struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (!p->any_node) {
+            return true;
+        }
+    }
+    return core->session.wanted;
+}
+
+/* All but a write without sequence is asked again anyway. */
+bool vxc_core_may_leave(const struct vxc_core *core)
+{
+    const struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->state == PENDING_SENT && !p->read && !vxc_core_is_of_session(p) &&
+            p->end_offset <= core->sent_bytes) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms)
+{
+    core->searching = true;
+    core->server.primary = false;
+    if (!core->leaving) {
+        core->leaving = true;
+        core->leave_ms = now_ms + VXC_CLIENT_LEAVE_MS;
+    }
+}
+
+bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err)
+{
+    char text[VXC_ERROR_TEXT_MAX] = "";
+
+    if (core->options.router != NULL && core->searching) {
+        vxc_redirect_describe(&core->options.router->redirect, text, sizeof text);
+    }
+    if (text[0] != '\0') {
+        (void)vxc_error_set(err, VXC_ENOTPRIMARY, "%s", text);
+    }
+    return text[0] != '\0';
+}
+
+bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err)
+{
+    return vxc_core_primary_is_unreachable(core, err) ||
+           (core->options.router != NULL && vxc_router_is_outdated(core->options.router, err));
+}
+
+int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)
+{
+    if (core->options.router != NULL && core->options.router->returning) {
+        return vxc_error_set(err, VXC_ENOTPRIMARY,
+                             "returning to the first endpoint for stale reads");
+    }
+    if (core->renewing) {
+        return vxc_error_set(err, VXC_ENOTPRIMARY, "reconnecting with the changed credentials");
+    }
+    return vxc_error_set(err, VXC_ENOTPRIMARY, "node %llu is not the primary%s%s",
+                         (unsigned long long)core->server.node_id,
+                         core->primary_address[0] == '\0' ? "" : "; the primary is at ",
+                         core->primary_address);
+}
+
+int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
+                   struct vxc_error *err)
+{
+    size_t at = 0;
+    int rv = vxc_buffer_append(&core->in, bytes.data, bytes.size);
+
+    vxc_core_doubt_session(core, now_ms); /* before a response can renew the lease */
+    core->heard_ms = now_ms;
+    while (rv == 0 && core->state != VXC_CORE_DOWN) {
+        struct vxc_frame frame;
+        uint32_t need;
+        rv = vxc_frame_decode(vxc_slice(core->in.data + at, core->in.size - at), VXC_FRAME_SIZE_MAX,
+                              &frame, &need);
+        if (rv == VXC_EBUSY) {
+            rv = 0;
+            break;
+        }
+        if (rv != 0) {
+            (void)vxc_error_set(err, rv, "the server sent an invalid frame: %s", vxc_strerror(rv));
+            break;
+        }
+        at += frame.size;
+        rv = frame.kind == VXC_KIND_FRAGMENT ? vxc_core_on_fragment(core, &frame, now_ms, err)
+                                             : vxc_core_take_frame(core, &frame, now_ms, err);
+    }
+    if (at > 0 && at < core->in.size) {
+        memmove(core->in.data, core->in.data + at, core->in.size - at);
+    }
+    core->in.size -= at;
+    return rv;
+}
+
+/* ---- inspection ---- */
+
+const char *vxc_core_trouble(const struct vxc_core *core)
+{
+    return core->trouble;
+}
+
+enum vxc_core_state vxc_core_state(const struct vxc_core *core)
+{
+    return core->state;
+}
+
+uint64_t vxc_core_told(const struct vxc_core *core)
+{
+    return core->told;
+}
+
+uint64_t vxc_core_heard_ms(const struct vxc_core *core)
+{
+    return core->session.id != 0 ? core->life_ms : core->heard_ms;
+}
+
+bool vxc_core_is_leaving(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && core->leaving;
+}
+
+bool vxc_core_is_searching(const struct vxc_core *core)
+{
+    return core->searching;
+}
+
+const struct vxc_server *vxc_core_server(const struct vxc_core *core)
+{
+    return &core->server;
+}
+
+const char *vxc_core_primary_address(const struct vxc_core *core)
+{
+    return core->primary_address;
+}

@@ -1,0 +1,119 @@
+/* Credentials in the core: when a refusal is final, and what it does to requests and the
+ * session. */
+#include "client/core/internal.h"
+
+int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)
+{
+    vxc_buffer_clear(&core->token);
+    return vxc_buffer_append(&core->token, token.data, token.size);
+}
+
+struct vxc_slice vxc_core_token(const struct vxc_core *core)
+{
+    return vxc_buffer_slice(&core->token);
+}
+
+void vxc_core_renew(struct vxc_core *core, uint64_t now_ms)
+{
+    core->refused_ms = 0;
+    if (core->state == VXC_CORE_READY) {
+        core->renewing = true;
+        vxc_core_start_leaving(core, now_ms);
+    }
+}
+
+bool vxc_core_is_authenticated(const struct vxc_core *core)
+{
+    return core->authenticated;
+}
+
+bool vxc_core_take_denied(struct vxc_core *core)
+{
+    const bool denied = core->denied;
+
+    core->denied = false;
+    return denied;
+}
+
+uint16_t vxc_core_denied_kind(const struct vxc_core *core)
+{
+    return core->denied_kind;
+}
+
+/* ---- whose refusal counts ---- */
+
+bool vxc_core_can_appeal(const struct vxc_core *core)
+{
+    return !core->server.primary && core->primary_address[0] != '\0' &&
+           (core->options.router == NULL || !core->options.router->fixed);
+}
+
+int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
+                        struct vxc_error *err)
+{
+    if (core->server.primary) {
+        core->refused_ms = 0;
+    } else if (core->refused_ms == 0) {
+        core->refused_ms = now_ms;
+    }
+    core->searching =
+        !core->server.primary &&
+        (vxc_core_needs_primary(core) || now_ms - core->refused_ms < VXC_CLIENT_FOLLOWER_LAG_MS);
+    if (core->searching) {
+        return vxc_core_not_primary(core, err);
+    }
+    return vxc_error_set(
+        err, VXC_EDENIED, "%.*s",
+        (int)(refusal.size < VXC_ERROR_TEXT_MAX ? refusal.size : VXC_ERROR_TEXT_MAX),
+        (const char *)refusal.data);
+}
+
+/* ---- its effect ---- */
+
+/* Requests that the callbacks submit are left for the next call, so this one ends. */
+static void deny_requests(struct vxc_core *core, const char *reason)
+{
+    struct pending *p = TAILQ_FIRST(&core->pending);
+
+    for (size_t left = core->pending_count; left > 0; left--) {
+        struct pending *const next = TAILQ_NEXT(p, link);
+
+        if (!p->internal) {
+            vxc_core_fail_attempt(core, p, VXC_EDENIED, reason);
+        }
+        p = next;
+    }
+}
+
+void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
+{
+    struct core_session *s = &core->session;
+    struct vxc_error expired = {0};
+
+    vxc_waiters_recall(core, UINT64_MAX);
+    deny_requests(core, reason);
+    vxc_core_give_up_session(core, VXC_EDENIED, reason);
+    if (s->id == 0) {
+        return;
+    }
+    if (s->denied_ms == 0) {
+        s->denied_ms = now_ms;
+    } else if (now_ms - s->denied_ms >= s->timeout_ms) {
+        (void)vxc_error_set(&expired, VXC_ESESSION,
+                            "the session expired while access was denied: %.400s", reason);
+        vxc_core_lose_session(core, expired.text);
+    }
+}
+
+bool vxc_core_has_callers(const struct vxc_core *core)
+{
+    const struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (!p->internal) {
+            return true;
+        }
+    }
+    return core->session.on_done != NULL;
+}

@@ -1,0 +1,185 @@
+/* Callbacks that wait for the program's own thread: what happens while the keeper drives
+ * (client/keepalive.c). */
+#include "base/memory.h"
+#include "client/core/internal.h"
+
+/* What is told without a request. */
+struct held_notice {
+    struct held held; /* first */
+    struct vxc_notice notice;
+    uint8_t bytes[];
+};
+
+/* What a reply points to. */
+struct held_reply {
+    struct vxc_reply reply;
+    uint8_t bytes[];
+};
+
+static size_t size_of(struct vxc_bytes *const *parts, size_t count, const char *text)
+{
+    size_t size = strlen(text) + 1;
+
+    for (size_t i = 0; i < count; i++) {
+        size += parts[i]->size;
+    }
+    return size;
+}
+
+/* The parts point into `bytes` afterwards. */
+static const char *move_into(uint8_t *bytes, struct vxc_bytes *const *parts, size_t count,
+                             const char *text)
+{
+    const size_t text_size = strlen(text) + 1;
+
+    memcpy(bytes, text, text_size);
+    text = (const char *)bytes;
+    bytes += text_size;
+    for (size_t i = 0; i < count; i++) {
+        if (parts[i]->data == NULL) {
+            continue;
+        }
+        if (parts[i]->size > 0) {
+            memcpy(bytes, parts[i]->data, parts[i]->size);
+        }
+        parts[i]->data = bytes; /* an empty one has an address too */
+        bytes += parts[i]->size;
+    }
+    return text;
+}
+
+/* ---- held ---- */
+
+bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+{
+    struct vxc_reply own = *reply;
+    struct vxc_bytes *const parts[] = {&own.value, &own.next, &own.rows.rest};
+    const size_t count = sizeof parts / sizeof parts[0];
+    struct held_reply *copy;
+
+    if (!core->holding || p->on_reply == core->options.at_once) {
+        return false;
+    }
+    copy = vxc_malloc(sizeof *copy + size_of(parts, count, reply->message));
+    if (copy != NULL) {
+        own.message = move_into(copy->bytes, parts, count, reply->message);
+        copy->reply = own;
+    }
+    p->held =
+        (struct held){.request = p,
+                      .reply = copy,
+                      .token = p->kind == VXC_KIND_LOCK_ACQUIRE && reply->found ? reply->token : 0};
+    TAILQ_INSERT_TAIL(&core->held, &p->held, link);
+    core->held_replies++;
+    return true;
+}
+
+static bool is_of_connection(int type)
+{
+    return type == VXC_NOTICE_CONNECTED || type == VXC_NOTICE_DISCONNECTED ||
+           type == VXC_NOTICE_SESSION_DOUBTFUL;
+}
+
+/* There is no room for more. What was watched is read again instead, and of what became of the
+ * connection the last counts; what ended stays. */
+static void shed(struct vxc_core *core)
+{
+    bool last_of_connection = true;
+    struct held *held, *before;
+
+    for (held = TAILQ_LAST(&core->held, held_list); held != NULL; held = before) {
+        const struct held_notice *n = (const struct held_notice *)(const void *)held;
+
+        before = TAILQ_PREV(held, held_list, link);
+        if (held->request != NULL) {
+            continue;
+        }
+        if (is_of_connection(n->notice.type) && last_of_connection) {
+            last_of_connection = false;
+        } else if (n->notice.watched != 0 || is_of_connection(n->notice.type)) {
+            TAILQ_REMOVE(&core->held, held, link);
+            core->held_bytes -= held->size;
+            vxc_free(held);
+        }
+    }
+    core->held_missed = true;
+}
+
+bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice)
+{
+    struct vxc_notice own = *notice;
+    struct vxc_bytes *const parts[] = {&own.name, &own.key, &own.value, &own.view.rest};
+    const size_t count = sizeof parts / sizeof parts[0];
+    struct held_notice *copy;
+    size_t size;
+
+    if (!core->holding) {
+        return false;
+    }
+    size = sizeof *copy + size_of(parts, count, notice->text);
+    if (core->held_bytes + size > VXC_CLIENT_HELD_BYTES_MAX) {
+        shed(core);
+    }
+    copy = vxc_malloc(size);
+    if (copy == NULL) {
+        core->held_missed = true;
+        return true;
+    }
+    own.text = move_into(copy->bytes, parts, count, notice->text);
+    copy->notice = own;
+    copy->held = (struct held){.size = size};
+    TAILQ_INSERT_TAIL(&core->held, &copy->held, link);
+    core->held_bytes += size;
+    return true;
+}
+
+/* ---- released ---- */
+
+void vxc_core_hold(struct vxc_core *core, bool hold)
+{
+    core->holding = hold;
+}
+
+bool vxc_core_has_held(const struct vxc_core *core)
+{
+    return core->held_missed || !TAILQ_EMPTY(&core->held);
+}
+
+static void release_reply(struct vxc_core *core, struct pending *p)
+{
+    const struct vxc_reply no_memory = p->held.token != 0
+                                           ? (struct vxc_reply){.message = "",
+                                                                .found = true,
+                                                                .token = p->held.token,
+                                                                .sequence = p->sequence}
+                                           : vxc_reply_without_memory(p->kind);
+    struct held_reply *copy = p->held.reply;
+
+    core->held_replies--;
+    core->told++;
+    vxc_core_leave(core);
+    p->on_reply(p->data, copy == NULL ? &no_memory : &copy->reply);
+    vxc_core_enter(core);
+    vxc_free(copy);
+    vxc_free(p);
+}
+
+void vxc_core_release(struct vxc_core *core)
+{
+    struct held *held;
+
+    if (core->held_missed) {
+        core->held_missed = false;
+        vxc_core_notice(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
+    }
+    while ((held = TAILQ_FIRST(&core->held)) != NULL) {
+        TAILQ_REMOVE(&core->held, held, link);
+        if (held->request != NULL) {
+            release_reply(core, held->request);
+        } else {
+            core->held_bytes -= held->size;
+            vxc_core_tell(core, &((struct held_notice *)(void *)held)->notice);
+            vxc_free(held);
+        }
+    }
+}

@@ -1,0 +1,248 @@
+/* The handshake: hello, and the checks of the node that responds.
+ *
+ * Nothing follows the first hello of a connection until its reply has shown the cluster id and the
+ * epoch. After that, the remaining steps share one round trip (vxc_core_request_session()). */
+#include "client/core/internal.h"
+
+#include "base/planted.h"
+
+#include <stdio.h>
+
+#define FEATURE_CLUSTER_ID   128u  /* see vxc_core_on_hello_event() */
+#define FEATURE_SESSION      256u  /* a session request follows, so the primary must be ready */
+#define FEATURE_RESUME       512u  /* that request is a resume */
+#define FEATURE_SHARED_LOCKS 1024u /* the floor may pass a queued acquire */
+#define FEATURE_CLOSING      2048u /* announce a deliberate close */
+#define FEATURE_ORDER        4096u /* keep the session's writes in order */
+
+static uint64_t unreachable_term(const struct vxc_core *core)
+{
+    return core->options.router != NULL ? vxc_router_unreachable_term(core->options.router) : 0;
+}
+
+void vxc_core_send_hello(struct vxc_core *core)
+{
+    struct vxc_message hello = {.kind = VXC_KIND_HELLO};
+
+    hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
+                                         .version_max = VXC_PROTOCOL_VERSION,
+                                         .features = FEATURE_MEMBERS | FEATURE_PARKING,
+                                         .client_name = vxc_buffer_slice(&core->client_name),
+                                         .max_staleness_ms = core->max_staleness_ms};
+    hello.hello.features |= FEATURE_RENEWALS | FEATURE_CLOSING | FEATURE_SHARED_LOCKS |
+                            FEATURE_ORDER | FEATURE_CLUSTER_ID |
+                            (core->session.wanted ? FEATURE_SESSION : 0) |
+                            (core->session.id != 0 ? FEATURE_RESUME : 0);
+    if (core->probing) {
+        hello.hello.features |= FEATURE_PROBE;
+    } else {
+        hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
+        hello.hello.token = vxc_buffer_slice(&core->token);
+        hello.hello.process_id = core->options.process_id;
+        VXC_PROCESS_TO_FIELDS(&hello.hello, core->options.process);
+        hello.hello.unreachable_term = unreachable_term(core);
+    }
+    core->hello_redirected = false;
+    core->state = VXC_CORE_HELLO;
+    core->hello_id = vxc_core_next_id(core);
+    /* Without memory for a hello the silence ends this connection. */
+    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->hello_id, &core->out);
+}
+
+static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
+{
+    struct vxc_server server = {
+        .node_id = h->node_id, .connection_id = h->connection_id, .primary = h->primary};
+
+    if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
+        memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
+    }
+    (void)snprintf(server.version, sizeof server.version, "%.*s",
+                   h->server_version.size < 100 ? (int)h->server_version.size : 100,
+                   h->server_version.data == NULL ? "" : (const char *)h->server_version.data);
+    return server;
+}
+
+static void note_features(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
+{
+    core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
+    core->has_order = (h->features & FEATURE_ORDER) != 0;
+    core->levels = h->levels;
+}
+
+unsigned vxc_core_levels(const struct vxc_core *core)
+{
+    return core->levels;
+}
+
+/* Nothing that the node says is used unless this succeeds. */
+static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
+                       struct vxc_error *err)
+{
+    const struct vxc_server server = server_of(h);
+    struct vxc_router *router = core->options.router;
+
+    if (router != NULL) {
+        const int rv = vxc_router_accept(router, server.cluster_id, vxc_epoch_of(h->epoch), err);
+        if (rv != 0) {
+            return rv;
+        }
+        vxc_router_note_site(router, h->site);
+        vxc_router_note_primary(router, h->primary_address, h->term);
+        core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
+    }
+    core->server = server;
+    core->reported_epoch = h->epoch;
+    note_features(core, h);
+    vxc_core_note_primary(core, h->primary ? vxc_slice(NULL, 0) : h->primary_address);
+    return 0;
+}
+
+static bool must_look_further(struct vxc_core *core)
+{
+    const bool must = !core->server.primary && vxc_core_needs_primary(core);
+
+    core->searching = core->searching || must;
+    return must;
+}
+
+int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err)
+{
+    core->hello_redirected = true;
+    return vxc_core_not_primary(core, err);
+}
+
+/* A follower that knows no primary may be partitioned, and the client may have no other address.
+ * If it names a primary, the client saves the round trip and gets the list there. */
+static bool needs_members(const struct vxc_core *core)
+{
+    const struct vxc_router *router = core->options.router;
+
+    return router != NULL && !router->fixed && !router->has_members &&
+           core->options.on_members != NULL && !core->provisional &&
+           core->primary_address[0] == '\0' && !VXC_PLANTED(search_ignores_members);
+}
+
+bool vxc_core_may_keep(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_HELLO && core->hello_redirected && core->session_id == 0 &&
+           core->in.size == 0;
+}
+
+uint64_t vxc_core_sent_bytes(const struct vxc_core *core)
+{
+    return core->sent_bytes;
+}
+
+void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
+{
+    core->out_offset = core->sent_bytes = sent_bytes;
+}
+
+/* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the
+ * token too, unless the client is about to follow a redirect that it has no reason to doubt. */
+static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+{
+    const bool is_follower = must_look_further(core);
+
+    if (is_follower && (core->provisional || (core->primary_address[0] != '\0' &&
+                                              !core->options.router->primary.is_unreachable &&
+                                              core->options.router->redirect.failure[0] == '\0'))) {
+        return vxc_core_redirect(core, err);
+    }
+    if (core->options.is_scout && core->provisional) { /* its endpoint may be a learned one */
+        return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
+    }
+    core->probing = false;
+    vxc_core_send_hello(core);
+    /* A new session would be opened in the wrong namespace if that hello failed. */
+    return core->session.id != 0 && !is_follower ? vxc_core_request_session(core, now_ms) : 0;
+}
+
+bool vxc_core_was_hello_rejected(const struct vxc_core *core)
+{
+    return core->hello_rejected;
+}
+
+int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    const struct vxc_msg_hello_reply *h = &m->hello_reply;
+    struct vxc_reply reply;
+    int rv;
+
+    core->hello_rejected = m->kind != VXC_KIND_HELLO_REPLY;
+    if (core->hello_rejected) {
+        vxc_payload_reply_of(m, &reply, err);
+        return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
+                               : vxc_error_set(err, VXC_EPROTO,
+                                               "the server responded to the hello message with "
+                                               "unexpected message kind %u",
+                                               m->kind);
+    }
+    rv = accept_node(core, h, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (core->probing) {
+        return on_probe_reply(core, now_ms, err);
+    }
+    if (core->options.is_scout) { /* a refusal does not make the reply less informative */
+        core->state = VXC_CORE_READY;
+        core->has_report = true;
+        return 0;
+    }
+    if (h->refusal.size > 0) {
+        return vxc_core_on_refusal(core, h->refusal, now_ms, err);
+    }
+    core->refused_ms = 0;
+    core->authenticated = h->user.size > 0;
+    if (must_look_further(core)) {
+        if (!needs_members(core)) {
+            return vxc_core_redirect(core, err);
+        }
+        vxc_core_ask_members(core, now_ms); /* the response ends this attempt */
+        return 0;
+    }
+    if (core->session.wanted) {
+        return vxc_core_begin_session(core, now_ms);
+    }
+    vxc_core_become_ready(core, now_ms);
+    return 0;
+}
+
+int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    int rv;
+
+    note_features(core, &m->hello_reply);
+    if (core->state != VXC_CORE_READY || core->leaving) {
+        return 0; /* a hello reply will follow */
+    }
+    rv = accept_node(core, &m->hello_reply, err);
+    if (rv == 0) {
+        vxc_core_ask_members(core, now_ms);
+    }
+    return rv;
+}
+
+/* ---- the epoch ---- */
+
+uint64_t vxc_core_epoch(const struct vxc_core *core)
+{
+    return vxc_epoch_of(core->reported_epoch);
+}
+
+bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch)
+{
+    return core->options.router != NULL && epoch < vxc_router_epoch(core->options.router);
+}
+
+bool vxc_core_take_report(struct vxc_core *core)
+{
+    const bool has_report = core->has_report;
+
+    core->has_report = false;
+    return has_report;
+}

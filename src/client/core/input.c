@@ -1,0 +1,411 @@
+/* What arrives: replies, events, pings. */
+#include "client/core/internal.h"
+
+#include "base/planted.h"
+
+#include <stdio.h>
+
+void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text)
+{
+    static const char lead[] = " at ";
+    const size_t lead_size = sizeof lead - 1;
+    struct vxc_endpoint endpoint;
+    size_t at = text.size;
+
+    while (at > 0 && text.data[at - 1] != ' ') {
+        at--;
+    }
+    core->primary_address[0] = '\0';
+    if (at == text.size || text.size - at >= sizeof core->primary_address) {
+        return;
+    }
+    if (at > 0 && (at < lead_size || memcmp(text.data + at - lead_size, lead, lead_size) != 0)) {
+        return;
+    }
+    if (vxc_endpoint_parse((const char *)text.data + at, text.size - at, &endpoint) == 0) {
+        (void)snprintf(core->primary_address, sizeof core->primary_address, "%.*s",
+                       (int)(text.size - at), (const char *)text.data + at);
+    }
+}
+
+/* ---- replies ---- */
+
+static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
+{
+    struct pending *p;
+    TAILQ_FOREACH(p, &core->pending, link) /* replies come in order: it is the first, or near it */
+    {
+        if (p->state != PENDING_WAITING && p->request_id == request_id) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+/* Refused, hence not carried out: it is asked again at the primary. */
+static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_slice named,
+                          uint64_t now_ms)
+{
+    vxc_send_retry(core, p, now_ms);
+    core->was_displaced = core->was_displaced || p->stale;
+    p->too_stale = p->stale && core->max_staleness_ms != 0;
+    vxc_core_note_primary(core, named);
+    vxc_core_start_leaving(core, now_ms);
+}
+
+static struct vxc_slice named_primary(const struct vxc_message *m)
+{
+    return m->kind == VXC_KIND_LEADER_REDIRECT ? m->leader_redirect.leader_address.bytes
+                                               : m->error_reply.message;
+}
+
+/* The server lost the request out of its sight when it ceased to be the primary; whoever is it now
+ * knows whether the sequence has been carried out. */
+static bool is_known_elsewhere(const struct vxc_core *core, const struct pending *p,
+                               const struct vxc_reply *reply)
+{
+    return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
+}
+
+/* "Busy" is also the result of a membership change, and of destroying a lock that is in use. A
+ * session caches that result, so it is final if the retry at the front of the list gets it too. */
+static bool is_refused(const struct vxc_core *core, const struct pending *p, int code)
+{
+    return code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind) &&
+           !(p->kind == VXC_KIND_LOCK_DESTROY && p->sequence != 0 && p->backoffs > 0 &&
+             p == TAILQ_FIRST(&core->pending));
+}
+
+/* A deposed primary does not answer the writes whose outcome it cannot know, but it still answers
+ * the stale reads behind them. */
+static bool passes_write(const struct vxc_core *core, const struct pending *read)
+{
+    if (!read->stale || VXC_PLANTED(stale_read_passes_write)) {
+        return false;
+    }
+    for (const struct pending *p = TAILQ_FIRST(&core->pending); p != read;
+         p = TAILQ_NEXT(p, link)) {
+        if (p->sequence != 0 && p->state == PENDING_SENT && !p->was_queued) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No caller would repeat a cancel that the server has rejected, so the core does. Its sequence
+ * number would block all later requests meanwhile, and it is idempotent without one. */
+static bool is_rejected_cancel(const struct pending *p, int code)
+{
+    return p->internal && (vxc_is_lack(code) || (code == VXC_ECONFLICT && p->sequence != 0));
+}
+
+/* True for the results that all attempts of a write share, because the state machine or the
+ * validation of the request produces them. Any other error may concern only the last attempt. */
+static bool is_result_of_all_attempts(int code)
+{
+    switch (code) {
+    case 0:
+    case VXC_EINVAL:
+    case VXC_ENOTFOUND:
+    case VXC_EEXISTS:
+    case VXC_ECONFLICT:
+    case VXC_ETIMEOUT:
+    case VXC_ECANCELED:
+    case VXC_ETOOBIG:
+    case VXC_EPROTO:
+    case VXC_ELIMIT:
+    case VXC_ENOTHELD:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* A grant that arrives while the session is in doubt may have passed to another session already.
+ * The response to a retry either renews the lease or reports the expiry. */
+static void complete(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply,
+                     uint64_t now_ms)
+{
+    if (p->lock != NULL && reply->code == 0 && reply->found && vxc_core_is_in_doubt(core, now_ms)) {
+        p->ever_sent = true;
+        vxc_send_retry(core, p, now_ms);
+        return;
+    }
+    vxc_core_move(core, p, PENDING_WAITING); /* no attempt is in flight */
+    vxc_core_finish(core, p, reply);
+}
+
+/* An acquire that stands in the queue: its outcome is an event. */
+static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
+                      const struct vxc_message *m)
+{
+    return p->kind == VXC_KIND_LOCK_ACQUIRE && m->kind == VXC_KIND_LOCK_REPLY &&
+           !m->lock_reply.acquired &&
+           (m->lock_reply.queue_position > 0 || (frame->flags & VXC_FRAME_MORE) != 0);
+}
+
+/* A reply proves that all events before it came. A write shares its index with others of the same
+ * entry, whose events may be behind its reply; a read is answered between entries. */
+static void note_seen(struct core_session *s, const struct pending *p, uint64_t index)
+{
+    uint64_t seen_index = p->sequence != 0 && index > 0 ? index - 1 : index;
+
+    if (seen_index > s->seen_index) {
+        s->seen_index = seen_index;
+    }
+}
+
+static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
+                     const struct vxc_message *m, uint64_t now_ms)
+{
+    struct pending *p = find_request(core, frame->request_id);
+    struct vxc_error text = {0};
+    struct vxc_reply reply;
+
+    if (p == NULL) {
+        vxc_window_on_late_response(&core->window);
+        return; /* its caller gave up waiting */
+    }
+    vxc_payload_reply_of(m, &reply, &text);
+    if (reply.code == VXC_ESEQUENCE && p->was_queued) {
+        /* The floor has passed it, and it neither waits nor holds the lock. */
+        reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
+        reply.message = "the lock request was canceled";
+    }
+    if (!core->has_shared_locks) { /* below state format 6 */
+        vxc_payload_explain_old_server(p->kind, vxc_slice(p->payload, p->payload_size), &reply);
+    }
+    if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
+        /* Asked again after the wait was over: the same answer as by event. */
+        reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
+    }
+    vxc_core_note_life(core, p->end_offset,
+                       reply.code == 0 && !p->any_node &&
+                           !vxc_message_has(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
+                       now_ms);
+    if (reply.code == 0) {
+        vxc_window_on_response(&core->window, p, frame->size, now_ms);
+        if (core->silent_count > 0) {
+            vxc_core_note_prompt(core, p, now_ms);
+        }
+        if (core->send.is_stopped) {
+            vxc_send_fail_overtaken(core, p);
+        }
+        note_seen(&core->session, p, reply.index);
+        core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
+    }
+    if (is_refused(core, p, reply.code)) {
+        if (!core->send.is_stopped) { /* the first refusal has the cause */
+            (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
+        }
+        vxc_send_retry(core, p, now_ms);
+    } else if (p->read && reply.code != VXC_ENOTPRIMARY &&
+               (core->send.discards_reads || passes_write(core, p))) {
+        vxc_send_retry(core, p, now_ms);
+    } else if (is_rejected_cancel(p, reply.code)) {
+        p->sequence = 0;
+        vxc_send_retry(core, p, now_ms);
+    } else if (is_known_elsewhere(core, p, &reply)) {
+        p->ever_sent = true;
+        vxc_send_retry(core, p, now_ms);
+    } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_appeal(core)) {
+        vxc_send_retry(core, p, now_ms);
+        vxc_core_start_leaving(core, now_ms);
+    } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
+        ask_elsewhere(core, p, named_primary(m), now_ms);
+    } else if (reply.code == VXC_ESESSION && p->kind == VXC_KIND_SESSION_CLOSE) {
+        complete(core, p, &(struct vxc_reply){.message = ""}, now_ms);
+    } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
+        if (!p->ever_sent) { /* otherwise an earlier attempt may have been applied */
+            vxc_core_fail_attempt(core, p, reply.code, reply.message);
+        }
+        vxc_core_lose_session(core, reply.message);
+    } else if (is_queued(p, frame, m)) {
+        vxc_core_move(core, p, PENDING_QUEUED);
+        vxc_core_notice(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
+    } else if (reply.code == VXC_EDENIED ||
+               (p->ever_sent && !is_result_of_all_attempts(reply.code))) {
+        vxc_core_fail_attempt(core, p, reply.code, reply.message);
+    } else {
+        complete(core, p, &reply, now_ms);
+    }
+}
+
+/* ---- events ---- */
+
+static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lock *e,
+                            uint64_t now_ms)
+{
+    struct vxc_reply reply = {.message = "", .index = e->index};
+    struct pending *p = vxc_core_find_acquire(core, e->acquire_sequence);
+
+    if (p == NULL) {
+        return; /* repeated, or its caller gave up */
+    }
+    switch (e->type) {
+    case 40: /* granted */
+        reply.found = true;
+        reply.token = e->token;
+        break;
+    case 41: /* the wait is over */
+        reply.message = "timed out waiting for the lock";
+        break;
+    default:
+        reply.code = VXC_ECANCELED;
+        reply.message = "the lock request was canceled";
+        break;
+    }
+    complete(core, p, &reply, now_ms);
+}
+
+/* Where a watch event stands in the order in which a session is told: by index, by its place within
+ * that, and by watch when it is for several. */
+struct event_place {
+    uint64_t index, ordinal, watch;
+};
+
+static struct event_place place_of(const struct vxc_message *m)
+{
+    switch (m->kind) {
+    case VXC_KIND_EVENT_MEMBERS:
+        return (struct event_place){m->event_members.index, m->event_members.ordinal,
+                                    m->event_members.watch};
+    case VXC_KIND_EVENT_REGISTRATIONS:
+        return (struct event_place){m->event_registrations.index, m->event_registrations.ordinal,
+                                    m->event_registrations.watch};
+    default:
+        return (struct event_place){m->event_data.index, m->event_data.ordinal,
+                                    m->event_data.watch};
+    }
+}
+
+/* True when a resumed session repeats what has been told already. Counting what came of an index
+ * would not do: events of a watch that was removed meanwhile are not repeated. */
+static bool is_repeated(struct core_session *s, struct event_place place)
+{
+    bool later = place.index != s->event_index       ? place.index > s->event_index
+                 : place.ordinal != s->event_ordinal ? place.ordinal > s->event_ordinal
+                                                     : place.watch > s->event_watch;
+
+    if (later) {
+        s->event_index = place.index;
+        s->event_ordinal = place.ordinal;
+        s->event_watch = place.watch;
+    }
+    return !VXC_PLANTED(event_told_twice) && !later;
+}
+
+static void on_members(struct vxc_core *core, const struct vxc_message *m)
+{
+    struct vxc_slice addresses[VXC_CLIENT_LEARNED_MAX], sites[VXC_CLIENT_LEARNED_MAX];
+    struct vxc_slice id, record, own_site = {0};
+    struct vxc_list rows = m->page_reply.rows;
+    bool remote[VXC_CLIENT_LEARNED_MAX];
+    size_t count = 0;
+
+    if (m->kind != VXC_KIND_PAGE_REPLY || core->options.on_members == NULL) {
+        return; /* an older server has no list */
+    }
+    while (count < VXC_CLIENT_LEARNED_MAX && vxc_list_next_pair(&rows, &id, &record)) {
+        struct vxc_message member;
+        if (vxc_message_decode(VXC_KIND_MEMBER_INFO, record, &member) == 0) {
+            const struct vxc_msg_member_info *info = &member.member_info;
+
+            own_site = info->id == core->server.node_id ? info->site : own_site;
+            sites[count] = info->site;
+            addresses[count++] = info->address;
+        }
+    }
+    core->options.on_members(core->options.data, addresses, count);
+    for (size_t i = 0; i < count; i++) {
+        remote[i] = !vxc_slice_equal(sites[i], own_site);
+    }
+    if (core->options.router != NULL && count > 0) {
+        vxc_router_learn_sites(core->options.router, addresses, remote, count,
+                               core->server.primary);
+    }
+}
+
+static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms)
+{
+    struct vxc_notice notice;
+
+    if (m->kind == VXC_KIND_PAGE_REPLY && core->state != VXC_CORE_HELLO) {
+        on_members(core, m);
+        return 0;
+    }
+    if (m->kind == VXC_KIND_EVENT_CLOSING) {
+        core->waives_grace = true;
+        return 0;
+    }
+    if (m->kind == VXC_KIND_EVENT_LOCK) {
+        on_lock_outcome(core, &m->event_lock, now_ms);
+        return 0;
+    }
+    if (vxc_payload_read_notice(m, &notice) != 0) {
+        return 0; /* an event of a later version */
+    }
+    if (notice.watched != 0 && is_repeated(&core->session, place_of(m))) {
+        return 0;
+    }
+    if (notice.type == VXC_NOTICE_SESSION_EXPIRED && notice.id == core->session.id) {
+        vxc_core_lose_session(core, "the session has expired");
+        return 0;
+    }
+    if (notice.type == VXC_NOTICE_SESSION_CLOSED && notice.id == core->session.id &&
+        !core->session.closing) {
+        vxc_core_lose_session(core, "the session was closed by another connection");
+        return 0;
+    }
+    vxc_core_tell(core, &notice);
+    return 0;
+}
+
+/* ---- all of it ---- */
+
+int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
+                        struct vxc_error *err)
+{
+    struct vxc_message m;
+    int rv;
+
+    if ((frame->flags & VXC_FRAME_PONG) != 0 || frame->kind == VXC_KIND_PONG) {
+        vxc_core_on_pong(core, now_ms);
+        return 0;
+    }
+    rv = vxc_message_decode(frame->kind, frame->payload, &m);
+    if (rv == VXC_EKIND && (frame->flags & VXC_FRAME_EVENT) != 0) {
+        return 0; /* an event of a later version */
+    }
+    if (rv != 0) {
+        return vxc_error_set(err, rv, "the server sent a malformed message of kind %u",
+                             frame->kind);
+    }
+    if (m.kind == VXC_KIND_EVENT_RENEWAL) {
+        return vxc_core_on_renewal(core, &m.event_renewal, now_ms, err);
+    }
+    if ((frame->flags & VXC_FRAME_EVENT) != 0) {
+        return m.kind == VXC_KIND_HELLO_REPLY ? vxc_core_on_hello_event(core, &m, now_ms, err)
+                                              : on_event(core, &m, now_ms);
+    }
+    core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
+    if (frame->request_id == core->hello_id && core->state == VXC_CORE_HELLO) {
+        return vxc_core_on_hello_reply(core, &m, now_ms, err);
+    }
+    if (frame->request_id == core->session_id && core->state == VXC_CORE_SESSION) {
+        return vxc_core_on_session_reply(core, &m, now_ms, err);
+    }
+    if (frame->request_id == core->members_id && core->members_id != 0) {
+        vxc_core_note_life(core, core->members_end, false, now_ms);
+        core->members_id = 0;
+        on_members(core, &m);
+        return core->state == VXC_CORE_HELLO ? vxc_core_redirect(core, err) : 0;
+    }
+    if (frame->request_id == core->session.grace_id && core->session.grace_id != 0) {
+        vxc_core_on_grace_reply(core, &m);
+        return 0;
+    }
+    on_reply(core, frame, &m, now_ms);
+    /* One refusal is enough, but what cannot be asked again gets its own answer first. */
+    return core->leaving && vxc_core_may_leave(core) ? vxc_core_not_primary(core, err) : 0;
+}

@@ -1,0 +1,463 @@
+/* What core.c and the core_*.c files share; nobody else includes this. */
+#ifndef VXC_CLIENT_CORE_INTERNAL_H
+#define VXC_CLIENT_CORE_INTERNAL_H
+
+#include "client/core/core.h"
+
+#include "base/limits.h"
+#include "client/connection/router.h"
+#include "client/payload/payload.h"
+#include "wire/frame.h"
+#include "wire/message.h"
+
+#include <sys/queue.h>
+
+#define SECRET_SIZE_MAX  64u
+#define ADDRESS_SIZE_MAX 300u
+#define FEATURE_MEMBERS  4u    /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING  8u    /* in hello: see vxc_core_must_park() */
+#define FEATURE_PROBE    16u   /* in hello: it only checks the cluster id */
+#define FEATURE_RENEWALS 64u   /* in hello: send unrequested renewals and fragments */
+#define WAITER_BUCKETS   1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
+
+enum pending_state {
+    PENDING_WAITING, /* in the send queue */
+    PENDING_SENT,    /* written on this connection */
+    PENDING_QUEUED,  /* an acquire that was told `queued`; its outcome comes as an event */
+};
+
+/* A callback that is held (held.c). */
+struct held {
+    TAILQ_ENTRY(held) link;
+    struct pending *request;  /* whose answer it is; NULL: a notice */
+    struct held_reply *reply; /* to it; NULL = there was no memory to keep it */
+    uint64_t token;           /* of a grant, which is delivered even then; 0 = none */
+    size_t size;              /* of a notice, with all that it points to */
+};
+
+TAILQ_HEAD(held_list, held);
+
+struct pending {
+    TAILQ_ENTRY(pending) link;
+    LIST_ENTRY(pending) of_bucket; /* valid if was_queued */
+    uint64_t order;                /* of submission */
+    uint16_t kind;
+    enum pending_state state;
+    bool read;
+    bool on_data;          /* of a map, set, multimap or counter, or a transaction */
+    bool any_node;         /* a backup can answer it too */
+    bool stale;            /* a read with VXC_REQUEST_STALE … */
+    bool too_stale;        /* … that a node has rejected because of the staleness limit */
+    bool ever_sent;        /* on any connection: then it may have taken effect */
+    bool internal;         /* the core's own: nobody waits for it */
+    bool was_queued;       /* an acquire that has been PENDING_QUEUED */
+    bool can_time_out;     /* an acquire with a limited wait that has not been canceled */
+    uint8_t flags;         /* of its frame */
+    bool was_refused;      /* a response has put it back into the send queue */
+    uint8_t backoffs;      /* that it has started */
+    uint32_t request_id;   /* on this connection, while SENT or QUEUED */
+    uint64_t sequence;     /* 0 = not sequenced */
+    uint64_t end_offset;   /* of its frame within all that this connection sends */
+    uint64_t deadline_ms;  /* UINT64_MAX = none */
+    uint32_t timeout_ms;   /* from its submission to the deadline */
+    uint64_t written_ms;   /* SENT: since when, */
+    uint64_t window_bytes; /* and the bytes in flight then, including its own */
+    size_t earlier_reads;  /* of data, that were in flight then */
+    /* Of a release or cancel: the acquire whose lock it releases; 0 = not known at submission. */
+    uint64_t released_sequence;
+    void *data;
+    vxc_reply_cb on_reply;
+    struct held_lock *lock; /* of an acquire; owned until it is granted */
+    struct pending *cancel; /* of an acquire, allocated in advance; owned until it is queued */
+    struct held held;       /* answered, but not told yet */
+    struct loan *loan;      /* its part of the output, until that was sent; owned by the output */
+    struct vxc_slice lent;  /* the caller's bytes, which belong into the payload … */
+    size_t lent_at;         /* … at this offset */
+    size_t payload_size;    /* without them */
+    uint8_t payload[];
+};
+
+TAILQ_HEAD(pending_list, pending);
+
+/* Is an attempt in flight, or is the outcome of an earlier one unknown? */
+static inline bool vxc_core_may_have_executed(const struct pending *p)
+{
+    return p->state != PENDING_WAITING || p->ever_sent;
+}
+
+/* Whether a second attempt of this write cannot take effect a second time. */
+static inline bool vxc_core_is_idempotent(const struct pending *p)
+{
+    return p->sequence != 0 || p->internal || p->kind == VXC_KIND_SESSION_CLOSE;
+}
+
+/* Whether the request must not be sent in any other session than the current one. */
+static inline bool vxc_core_is_of_session(const struct pending *p)
+{
+    return p->sequence != 0 || p->internal;
+}
+
+/* Bytes of a caller's that stand in the output, to be sent from where they lie. */
+struct loan {
+    TAILQ_ENTRY(loan) link;
+    struct pending *owner; /* NULL: its request has ended, and the bytes are our copy */
+    uint64_t own_at;       /* they go before this own byte of the connection */
+    struct vxc_slice rest; /* not sent yet */
+    uint8_t *copy;         /* owned; NULL while they are the caller's */
+};
+
+TAILQ_HEAD(loan_list, loan);
+
+/* A lock that the session holds, or that a pending acquire may bring. */
+struct held_lock {
+    TAILQ_ENTRY(held_lock) link;
+    uint64_t sequence; /* of the acquire */
+    uint64_t token;
+    bool releasing; /* another session may get it before the response arrives */
+    size_t name_size;
+    uint8_t name[];
+};
+
+TAILQ_HEAD(held_locks, held_lock);
+
+struct core_session {
+    bool wanted;    /* to be opened or resumed when connected */
+    bool lost;      /* the server does not know it any more */
+    bool closing;   /* at our own wish: its end is no loss */
+    bool doubtful;  /* told that its lease may be over */
+    uint64_t id;    /* 0 = not open yet */
+    uint64_t epoch; /* in which it was last opened or resumed; 0 = not yet */
+    uint8_t secret[SECRET_SIZE_MAX];
+    size_t secret_size;
+    uint32_t timeout_ms;
+    bool kept;               /* goes on without us: no grace, but its whole lease */
+    bool is_attached;        /* the current connection has opened or resumed it */
+    uint64_t closed_ms;      /* when its grace period may have started; 0 = it has not */
+    uint64_t denied_ms;      /* since when authentication has failed; 0 = it has not */
+    uint32_t least_grace_ms; /* the shortest that the server may go by; 0 = its whole lease */
+    uint32_t told_grace_ms;  /* what the server was told last … */
+    uint32_t grace_id;       /* … by this request, whose answer has not come; 0 = none */
+    uint64_t next_sequence;
+    uint64_t floor; /* in the latest sequenced request */
+    struct vxc_buffer name;
+    uint64_t seen_index;     /* replies prove that all events up to it came */
+    uint64_t event_index;    /* of the newest watch event, … */
+    uint64_t event_ordinal;  /* … its place within the index, … */
+    uint64_t event_watch;    /* … and which of the watches it was for */
+    struct held_locks locks; /* newest first */
+    char lost_reason[VXC_ERROR_TEXT_MAX];
+    void *data;
+    void (*on_done)(void *data, int code, const char *text);
+};
+
+/* No byte from this offset of the connection on was sent before this time. */
+struct send_mark {
+    uint64_t offset, sent_ms;
+};
+
+/* One byte was sent at this time or later, and had arrived by this time of the server's clock. */
+struct clock_pair {
+    uint64_t sent_ms, received_ms;
+};
+
+struct core_renewals {
+    struct send_mark marks[VXC_CLIENT_SEND_MARKS]; /* a ring */
+    uint64_t mark_count;
+    struct clock_pair best;
+};
+
+/* The size of a set of requests. */
+struct load {
+    uint64_t bytes;    /* of their frames */
+    size_t data_reads; /* among them */
+    size_t writes;
+};
+
+struct core_window {
+    struct load listed, sent; /* all requests but the queued acquires, and those in flight */
+    uint64_t read_bytes, write_bytes;   /* the expected size of a response */
+    size_t more_reads;                  /* that may be in flight, beyond the minimum */
+    size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
+    uint64_t bytes_max;                 /* of the requests in flight and their responses */
+    uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */
+    uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
+    uint64_t late_since_ms; /* since when requests leave the queue late; 0 = not */
+    struct load submitted, answered; /* since then */
+    /* Requests that have timed out in flight. They occupy the window until they are answered. */
+    uint64_t overdue_count, overdue_bytes;
+};
+
+struct core_send {
+    struct pending *next; /* where sending continues; NULL = at the end of the list */
+    uint64_t retry_ms;    /* when it returns to the front; 0 = no request awaits a retry */
+    bool is_stopped;      /* until then, and until all requests in flight are answered */
+    bool discards_reads;  /* a write was refused, and the reads in flight follow it */
+};
+
+struct core_waiters {
+    struct pending_list list; /* the requests in PENDING_QUEUED, in order */
+    uint64_t due_ms;          /* none of their deadlines is earlier */
+    size_t count;             /* of the requests with was_queued, in any state */
+    LIST_HEAD(, pending) buckets[WAITER_BUCKETS]; /* the same requests, by sequence */
+};
+
+struct vxc_core {
+    struct vxc_core_options options;
+    struct vxc_buffer namespace_name;
+    struct vxc_buffer client_name;
+    struct vxc_buffer token;
+    uint32_t max_staleness_ms;
+    bool was_displaced;   /* a node has rejected a stale read */
+    uint64_t return_ms;   /* from then on, a stale read may leave a fallback node */
+    uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
+    bool authenticated;   /* the hello reply named the user */
+    bool denied;          /* see vxc_core_take_denied() */
+    uint16_t denied_kind; /* see vxc_core_denied_kind() */
+    bool renewing;        /* the connection is left for one with a new credential */
+
+    enum vxc_core_state state;
+    bool probing; /* the hello in flight has neither namespace nor token */
+    bool
+        provisional; /* the node had no cluster id yet: greet it again before using it as primary */
+    struct core_session session;
+    struct vxc_server server;
+    uint64_t reported_epoch; /* by the server; 0 = a release without sites */
+    bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
+    uint8_t levels;          /* of the user in the namespace, from the last hello reply */
+    bool has_order;          /* the server keeps the session's writes in order */
+    bool has_report;         /* see vxc_core_take_report() */
+    char primary_address[ADDRESS_SIZE_MAX];
+    char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
+    char trouble[VXC_ERROR_TEXT_MAX];   /* why the last attempt at a connection that serves ended */
+
+    struct core_waiters waiters;
+    struct pending_list pending; /* all other requests, in order */
+    uint64_t next_order;
+    size_t pending_count; /* including the waiters */
+    size_t sent_count;    /* of them, those in PENDING_SENT */
+    struct core_send send;
+    struct core_window window;
+    struct vxc_buffer in;
+    struct vxc_buffer out;  /* own bytes to be sent */
+    size_t out_sent;        /* of them, those that were */
+    uint64_t out_offset;    /* of out[0] among the connection's own bytes */
+    struct loan_list loans; /* what goes between own bytes, in order */
+    uint64_t lent_bytes;    /* of all loans of this connection */
+    uint64_t sent_bytes;    /* of this connection, own and lent */
+    bool out_torn;          /* no memory to keep lent bytes: the connection is of no use */
+    uint64_t next_due_ms;   /* no deadline of a request is earlier */
+    uint64_t sent_ms;       /* when something was last sent, and received */
+    uint64_t heard_ms;
+    uint64_t life_ms;  /* when the request that last renewed the lease was sent, … */
+    uint64_t mark_ms;  /* … and when so much had been sent … */
+    uint64_t mark_end; /* … of this connection, which it has not answered yet; 0 = none */
+    uint64_t asked_ms; /* since when there have been requests without answer */
+    bool ping_open;    /* a ping is unanswered … */
+    uint64_t ping_end; /* … its end within all that this connection sends … */
+    uint64_t ping_ms;  /* … and when that was sent; 0 = not yet */
+    uint32_t next_request_id;
+    uint32_t hello_id; /* request id of the last hello */
+    bool hello_rejected;
+    bool hello_redirected; /* the last hello was answered, but the primary is needed */
+    uint32_t session_id;   /* of the unanswered open or resume on this connection; 0 = none */
+    uint32_t members_id;   /* of the last question for members … */
+    uint64_t members_end;  /* … and its end within all that this connection sends */
+    uint64_t members_due_ms;
+
+    /* of this connection */
+    struct core_renewals renewals;
+    struct vxc_buffer fragments; /* of an incomplete frame */
+    bool waives_grace;           /* the server has promised that its close starts no grace period */
+    uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
+
+    /* other servers */
+    bool others;          /* there are some to go to */
+    uint64_t hello_ms;    /* patience with the hello; 0 = as the one above says */
+    bool searching;       /* the last one was not the primary */
+    bool leaving;         /* this one is not: nothing more is asked, what was is answered … */
+    uint64_t leave_ms;    /* … until then at the latest */
+    uint64_t silent_node; /* was left for its silence, and how often in a row */
+    unsigned silent_count;
+    uint32_t random;
+    uint64_t told; /* callbacks run */
+
+    /* callbacks that wait for somebody who may run them */
+    bool holding;
+    bool held_missed; /* events were not kept: to be told */
+    struct held_list held;
+    size_t held_replies, held_bytes; /* bytes: of the notices */
+};
+
+/* Nothing is sent to a server that is being left. */
+static inline bool vxc_core_may_write(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && !core->leaving;
+}
+
+/* core.c */
+uint32_t vxc_core_random(struct vxc_core *core);
+uint32_t vxc_core_next_id(struct vxc_core *core);
+void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
+void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text);
+/* Fails a request because its latest attempt was rejected or could not be made. The result is
+ * VXC_EUNKNOWN if an earlier attempt may have been applied. */
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason);
+/* Creates a sequenced request of the core's own, without a deadline. NULL: out of memory. */
+struct pending *vxc_core_new_internal(const struct vxc_request *request);
+/* Queues it, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later request. */
+void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
+void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
+/* Moves a request into another state; nothing else does. */
+void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
+int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
+/* Sends nothing more to this server, and drops the connection once it owes no answer. */
+void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
+/* Notes that a request is due at this time. */
+void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms);
+void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice);
+void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t number,
+                     const char *text);
+/* Called around every callback: give the driver's lock away and take it again. */
+void vxc_core_leave(struct vxc_core *core);
+void vxc_core_enter(struct vxc_core *core);
+
+/* hello.c */
+void vxc_core_send_hello(struct vxc_core *core);
+int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err);
+/* Ends the handshake with a node that is not the primary. Returns VXC_ENOTPRIMARY. */
+int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
+/* The node repeats its hello reply as an event when the cluster gets its id or a feature. */
+int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err);
+/* Has the client seen a higher epoch than this one? */
+bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
+
+/* denial.c */
+/* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the
+ * primary. */
+int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
+                        struct vxc_error *err);
+/* Is this a follower, which may lack a new token or grant, with a primary that can be asked? */
+bool vxc_core_can_appeal(const struct vxc_core *core);
+
+/* held.c. True: it is kept, and will be told later. */
+bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
+bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice);
+
+/* output.c */
+void vxc_core_output_clear(struct vxc_core *core); /* a connection begins or is gone */
+/* Appends the frame of a request. VXC_ENOMEM, VXC_ETOOBIG: nothing was appended. */
+int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor);
+/* Copies the lent bytes that were not sent, because the request ends and its caller takes them
+ * back. */
+void vxc_core_output_release(struct vxc_core *core, struct pending *p);
+
+/* time.c */
+/* Fails a request that has reached its deadline, or that is shed from the send queue. */
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
+/* A request has succeeded, which may show that the server is no longer slow. */
+void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
+
+/* session.c: what follows the hello */
+/* Sends the open or resume request. */
+int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms);
+/* Waits for its reply, after sending it if necessary. */
+int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms);
+int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                              struct vxc_error *err);
+void vxc_core_lose_session(struct vxc_core *core, const char *text);
+/* Ends the wait for the one that is wanted, if anybody waits: there was no connection for it. */
+void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text);
+void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m);
+
+/* lease.c */
+/* Renews the lease: a quorum has confirmed a request that was sent at sent_ms or later. */
+void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms);
+/* Notes the response to a request whose frame ended at this offset of the connection. */
+void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
+                        uint64_t now_ms);
+bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
+/* Tells, once per silence, that the lease may be over. */
+void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms);
+uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when to call it; UINT64_MAX = never */
+
+/* renewal.c. An error drops the connection. */
+void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms); /* before sent_bytes grows */
+int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewal *m,
+                        uint64_t now_ms, struct vxc_error *err);
+int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
+                         struct vxc_error *err);
+
+/* send.c */
+/* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
+void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+/* Takes a request off the list. */
+void vxc_send_unlink(struct vxc_core *core, struct pending *p);
+/* Sends the waiting requests that may go now, in order. */
+void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms);
+/* When that is due; UINT64_MAX if it is not. */
+uint64_t vxc_send_due_ms(const struct vxc_core *core);
+/* Sends the sequenced requests at the front of the list, behind a resume. */
+void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms);
+/* Puts a request back into the queue, to be resent after the backoff. */
+void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+/* Fails the refused writes that this successful one has overtaken on a server without order. */
+void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write);
+/* Starts again at the front without a backoff, because no earlier attempt can be answered. */
+void vxc_send_restart(struct vxc_core *core);
+
+/* window.c */
+void vxc_window_init(struct core_window *window);
+/* A request joins or leaves the list of pending requests. */
+void vxc_window_list(struct core_window *window, const struct pending *p);
+void vxc_window_unlist(struct core_window *window, const struct pending *p);
+/* A request enters or leaves PENDING_SENT. */
+void vxc_window_add(struct core_window *window, struct pending *p, uint64_t now_ms);
+void vxc_window_remove(struct core_window *window, const struct pending *p);
+/* The bytes in flight, including the expected responses. */
+uint64_t vxc_window_bytes(const struct core_window *window);
+/* Whether this request, the next one, must wait for a response. */
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p);
+/* Whether the next write may carry a higher floor than those in flight. */
+bool vxc_window_may_raise_floor(const struct vxc_core *core);
+/* Resizes the window after a successful response of this many bytes, or after a timeout. */
+void vxc_window_on_response(struct core_window *window, const struct pending *p, uint64_t size,
+                            uint64_t now_ms);
+void vxc_window_on_timeout(struct core_window *window, const struct pending *p, uint64_t now_ms);
+/* A response has arrived for a request that is no longer pending. */
+void vxc_window_on_late_response(struct core_window *window);
+/* Whether the request, which is about to be sent, should fail instead. */
+bool vxc_window_sheds(struct core_window *window, const struct pending *p, uint64_t now_ms);
+
+/* waiter.c */
+/* A request enters or leaves PENDING_QUEUED, or completes. */
+void vxc_waiters_enter(struct vxc_core *core, struct pending *p);
+void vxc_waiters_leave(struct vxc_core *core, struct pending *p);
+void vxc_waiters_forget(struct vxc_core *core, struct pending *p);
+/* Moves the waiters with a deadline up to this one to PENDING_WAITING. UINT64_MAX: all of them. */
+void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max);
+/* NULL if it has completed. */
+struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
+
+/* lock.c */
+/* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */
+int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request);
+void vxc_core_unprepare_lock(struct pending *p);
+/* These maintain the list of held locks when any request is submitted, and when it completes. An
+ * acquire that fails is canceled. */
+void vxc_core_note_release(struct vxc_core *core, struct pending *p);
+void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
+/* Empties the list with or without VXC_NOTICE_LOCK_LOST. */
+void vxc_core_lose_locks(struct vxc_core *core, const char *text);
+void vxc_core_forget_locks(struct vxc_core *core);
+
+/* input.c */
+/* Notes the primary's address if the server's text is one, or ends in "at HOST:PORT". */
+void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text);
+int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
+                        struct vxc_error *err);
+
+#endif

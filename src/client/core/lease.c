@@ -1,0 +1,133 @@
+/* The client's side of the lease protocol (docs/reference/leases.md).
+ *
+ * The session is in doubt after nine tenths of its timeout, counted from when the last confirmed
+ * request was sent, or after nine tenths of its grace period. The last tenth covers clock drift.
+ * A site failover expires all sessions, so a higher epoch raises the doubt immediately.
+ *
+ * Requests have no send times of their own. One position of the output is marked with the time at
+ * which it was written, which is a lower bound for every request that ends there or later.
+ */
+#include "client/core/internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+
+enum { PARK_CHECK_MS_MIN = 10, PARK_CHECK_MS_MAX = 250 };
+
+static uint64_t sure_ms(uint64_t whole_ms)
+{
+    return whole_ms - whole_ms / 10;
+}
+
+/* ---- renewal ---- */
+
+void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms)
+{
+    struct core_session *s = &core->session;
+
+    if (s->id != 0 && s->closed_ms == 0 && sent_ms >= core->life_ms) {
+        core->life_ms = sent_ms;
+        s->doubtful = s->doubtful && now_ms >= sent_ms + sure_ms(s->timeout_ms);
+    }
+}
+
+void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum, uint64_t now_ms)
+{
+    if (core->mark_end == 0 || end_offset < core->mark_end) {
+        return;
+    }
+    core->mark_end = 0; /* the next write sets a new mark */
+    if (by_quorum) {
+        vxc_core_renew_lease(core, core->mark_ms, now_ms);
+    }
+}
+
+/* ---- the grace period ---- */
+
+bool vxc_core_must_park(const struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+
+    return s->id != 0 && s->least_grace_ms != 0 && core->state != VXC_CORE_DOWN &&
+           !core->waives_grace && (s->is_attached || core->session_id != 0);
+}
+
+bool vxc_core_may_park(const struct vxc_core *core, int why)
+{
+    return vxc_core_must_park(core) && why != VXC_ECLOSED &&
+           !VXC_PLANTED(lease_silent_connection_closed);
+}
+
+bool vxc_core_keeps_parked(const struct vxc_core *core)
+{
+    return core->session.id != 0 && !core->session.is_attached;
+}
+
+uint64_t vxc_core_park_check_ms(const struct vxc_core *core)
+{
+    return vxc_min_u64(vxc_max_u64(core->session.least_grace_ms / 20, PARK_CHECK_MS_MIN),
+                       PARK_CHECK_MS_MAX);
+}
+
+void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms)
+{
+    struct core_session *s = &core->session;
+
+    if (core->hangup_ms != 0 && vxc_core_must_park(core)) {
+        closed_ms = vxc_min_u64(closed_ms, core->hangup_ms);
+    }
+    if (s->id != 0 && (s->closed_ms == 0 || closed_ms < s->closed_ms)) {
+        s->closed_ms = closed_ms;
+    }
+}
+
+void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms)
+{
+    if (core->hangup_ms == 0) {
+        core->hangup_ms = closed_ms;
+    }
+}
+
+/* ---- doubt ---- */
+
+bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms)
+{
+    return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core) ||
+           (core->hangup_ms != 0 && vxc_core_must_park(core) &&
+            now_ms >= core->hangup_ms + sure_ms(core->session.least_grace_ms));
+}
+
+uint64_t vxc_core_doubt_ms(const struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+    const uint64_t silent_ms = core->life_ms + sure_ms(s->timeout_ms);
+    const uint64_t closed_ms = s->closed_ms + sure_ms(s->least_grace_ms);
+
+    if (s->id == 0 || s->doubtful || core->life_ms == 0) {
+        return UINT64_MAX;
+    }
+    if (vxc_core_is_superseded(core, s->epoch)) {
+        return 0;
+    }
+    return s->closed_ms != 0 && s->least_grace_ms != 0 && closed_ms < silent_ms ? closed_ms
+                                                                                : silent_ms;
+}
+
+static const char *doubt_reason(const struct vxc_core *core)
+{
+    if (vxc_core_is_superseded(core, core->session.epoch)) {
+        return "a site failover has started a new epoch, which expires all sessions";
+    }
+    return core->session.closed_ms != 0
+               ? "the connection was closed and the session was not "
+                 "resumed in time; it may have expired"
+               : "the server is not responding; the session may have expired";
+}
+
+void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms)
+{
+    if (now_ms >= vxc_core_doubt_ms(core)) {
+        core->session.doubtful = true;
+        vxc_core_notice(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0, doubt_reason(core));
+    }
+}

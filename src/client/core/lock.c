@@ -1,0 +1,254 @@
+/* The locks that this client has acquired in its session, and the cancellation of acquires. */
+#include "base/memory.h"
+#include "base/planted.h"
+#include "client/core/internal.h"
+
+/* ---- acquires ---- */
+
+void vxc_core_unprepare_lock(struct pending *p)
+{
+    vxc_free(p->cancel);
+    vxc_free(p->lock);
+    p->cancel = NULL;
+    p->lock = NULL;
+}
+
+int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
+{
+    struct vxc_request cancel;
+
+    if (p->kind != VXC_KIND_LOCK_ACQUIRE || p->sequence == 0) {
+        return 0;
+    }
+    p->can_time_out = request->number > 0;
+    cancel = vxc_request(VXC_CALL_LOCK_CANCEL);
+    cancel.name = request->name;
+    cancel.id = p->sequence;
+    p->cancel = vxc_core_new_internal(&cancel);
+    p->lock = vxc_malloc(sizeof *p->lock + request->name.size);
+    if (p->cancel == NULL || p->lock == NULL) {
+        vxc_core_unprepare_lock(p);
+        return VXC_ENOMEM;
+    }
+    *p->lock = (struct held_lock){.sequence = p->sequence, .name_size = request->name.size};
+    if (request->name.size > 0) {
+        memcpy(p->lock->name, request->name.data, request->name.size);
+    }
+    return 0;
+}
+
+/* Removes the acquire from the lock's queue, or releases the lock if it was granted. */
+static void cancel_acquire(struct vxc_core *core, struct pending *p)
+{
+    if (p->cancel != NULL && core->session.id != 0 && !core->session.closing &&
+        vxc_core_may_have_executed(p)) {
+        vxc_core_add_internal(core, p->cancel);
+        p->cancel = NULL;
+    }
+}
+
+void vxc_core_give_up_acquires(struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->waiters.list, link)
+    {
+        cancel_acquire(core, p);
+    }
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        cancel_acquire(core, p);
+    }
+}
+
+bool vxc_core_is_canceling(const struct vxc_core *core)
+{
+    return vxc_core_may_write(core) && core->send.next != NULL && core->waiters.count > 0;
+}
+
+/* ---- releases ---- */
+
+static bool has_name(const struct held_lock *lock, struct vxc_slice name)
+{
+    return vxc_slice_equal(name, vxc_slice(lock->name, lock->name_size));
+}
+
+static bool decode_release(const struct pending *p, struct vxc_message *m)
+{
+    return (p->kind == VXC_KIND_LOCK_RELEASE || p->kind == VXC_KIND_LOCK_CANCEL) &&
+           vxc_message_decode(p->kind, vxc_slice(p->payload, p->payload_size), m) == 0;
+}
+
+static bool releases(const struct vxc_message *m, const struct held_lock *lock)
+{
+    if (m->kind == VXC_KIND_LOCK_CANCEL) {
+        return m->lock_cancel.acquire_sequence == lock->sequence &&
+               has_name(lock, m->lock_cancel.lock);
+    }
+    return (m->lock_release.token == 0 || m->lock_release.token == lock->token) &&
+           has_name(lock, m->lock_release.lock);
+}
+
+static bool is_exact(const struct vxc_message *m)
+{
+    return m->kind == VXC_KIND_LOCK_CANCEL || m->lock_release.token != 0;
+}
+
+/* Was a release submitted before the grant arrived? */
+static bool has_early_release(const struct vxc_core *core, const struct held_lock *lock)
+{
+    const struct pending *p;
+    struct vxc_message m;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->released_sequence == 0 && decode_release(p, &m) && releases(&m, lock)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void vxc_core_note_release(struct vxc_core *core, struct pending *p)
+{
+    struct held_lock *lock;
+    struct vxc_message m;
+
+    if (!decode_release(p, &m)) {
+        return;
+    }
+    if (m.kind == VXC_KIND_LOCK_CANCEL) {
+        struct pending *acquire = vxc_core_find_acquire(core, m.lock_cancel.acquire_sequence);
+
+        if (acquire != NULL) {
+            acquire->can_time_out = false;
+        }
+    }
+    TAILQ_FOREACH(lock, &core->session.locks, link)
+    {
+        if (releases(&m, lock) && !lock->releasing &&
+            (is_exact(&m) || !has_early_release(core, lock))) {
+            lock->releasing = true;
+            p->released_sequence = lock->sequence;
+            return;
+        }
+    }
+}
+
+/* Marks the held locks that a completed release may have affected, and returns the oldest, or NULL.
+ * If its lock was not known at submission, a release without a token can have hit any grant. */
+static struct held_lock *mark_held(struct vxc_core *core, const struct pending *p,
+                                   const struct vxc_message *m)
+{
+    struct held_lock *lock, *oldest = NULL;
+
+    TAILQ_FOREACH(lock, &core->session.locks, link)
+    {
+        if (lock->sequence == p->released_sequence) {
+            return lock;
+        }
+        if (p->released_sequence == 0 && releases(m, lock)) {
+            lock->releasing = true;
+            oldest = lock;
+        }
+    }
+    return oldest;
+}
+
+/* The same for grants that have not been delivered. The retry of an acquire returns the stored
+ * grant, even if the lock has been released since. */
+static void mark_pending(struct pending_list *list, const struct pending *p,
+                         const struct vxc_message *m, const struct vxc_reply *reply)
+{
+    struct pending *acquire;
+
+    if (p->released_sequence != 0 || (reply->code == 0 && !reply->found)) {
+        return;
+    }
+    TAILQ_FOREACH(acquire, list, link)
+    {
+        if (acquire->order > p->order && !p->was_refused) {
+            return; /* the rest were applied after it */
+        }
+        if (acquire->lock != NULL && releases(m, acquire->lock)) {
+            acquire->lock->releasing = true;
+        }
+    }
+}
+
+/* ---- the list ---- */
+
+static void forget_lock(struct vxc_core *core, struct held_lock *lock)
+{
+    TAILQ_REMOVE(&core->session.locks, lock, link);
+    vxc_free(lock);
+}
+
+void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+{
+    struct vxc_message m;
+
+    if (decode_release(p, &m)) {
+        struct held_lock *released = mark_held(core, p, &m);
+
+        mark_pending(&core->pending, p, &m, reply);
+        if (reply->code != 0) { /* it may yet be applied, after their grants */
+            mark_pending(&core->waiters.list, p, &m, reply);
+        }
+        if (released != NULL && reply->code == 0) {
+            forget_lock(core, released);
+        }
+    } else if (p->lock != NULL && reply->code == 0 && reply->found && core->session.id != 0) {
+        p->lock->token = reply->token;
+        TAILQ_INSERT_HEAD(&core->session.locks, p->lock, link);
+        p->lock = NULL;
+    } else if (reply->code != 0 && reply->code != VXC_ECANCELED) {
+        cancel_acquire(core, p);
+    }
+    vxc_core_unprepare_lock(p);
+}
+
+void vxc_core_forget_locks(struct vxc_core *core)
+{
+    struct held_lock *lock;
+
+    while ((lock = TAILQ_FIRST(&core->session.locks)) != NULL) {
+        forget_lock(core, lock);
+    }
+}
+
+void vxc_core_lose_locks(struct vxc_core *core, const char *text)
+{
+    struct held_lock *lock;
+
+    while ((lock = TAILQ_FIRST(&core->session.locks)) != NULL) {
+        const struct vxc_notice notice = {.type = VXC_NOTICE_LOCK_LOST,
+                                          .token = lock->token,
+                                          .name = vxc_bytes(lock->name, lock->name_size),
+                                          .text = text};
+        TAILQ_REMOVE(&core->session.locks, lock, link);
+        vxc_core_tell(core, &notice);
+        vxc_free(lock);
+    }
+}
+
+bool vxc_core_has_locks(const struct vxc_core *core)
+{
+    return !TAILQ_EMPTY(&core->session.locks);
+}
+
+bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms)
+{
+    const struct held_lock *lock;
+
+    if (core->session.id == 0 || core->session.closing || vxc_core_is_in_doubt(core, now_ms)) {
+        return false;
+    }
+    TAILQ_FOREACH(lock, &core->session.locks, link)
+    {
+        if (has_name(lock, name) && (!lock->releasing || VXC_PLANTED(lease_held_until_released))) {
+            return !has_early_release(core, lock);
+        }
+    }
+    return false;
+}

@@ -1,0 +1,418 @@
+/* The session of a client: opened or resumed after the hello, lost when the server forgot it. */
+#include "client/core/internal.h"
+
+#include <stdio.h>
+
+static void session_done(struct vxc_core *core, int code, const char *text)
+{
+    void (*const on_done)(void *, int, const char *) = core->session.on_done;
+    void *const data = core->session.data;
+
+    core->session.on_done = NULL;
+    core->told++;
+    if (on_done != NULL) {
+        vxc_core_leave(core);
+        on_done(data, code, text);
+        vxc_core_enter(core);
+    }
+}
+
+int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
+                          uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
+                          void *data, void (*on_done)(void *data, int code, const char *text))
+{
+    struct core_session *s = &core->session;
+
+    if (s->wanted) {
+        return VXC_EEXISTS;
+    }
+    if (secret.size > sizeof s->secret) {
+        return VXC_EINVAL;
+    }
+    vxc_buffer_clear(&s->name);
+    if (vxc_buffer_append(&s->name, name.data, name.size) != 0) {
+        return VXC_ENOMEM;
+    }
+    vxc_core_forget_locks(core);
+    *s = (struct core_session){.wanted = true,
+                               .id = session,
+                               .secret_size = secret.size,
+                               .timeout_ms = timeout_ms,
+                               .next_sequence = first_sequence,
+                               .name = s->name,
+                               .data = data,
+                               .on_done = on_done};
+    TAILQ_INIT(&s->locks);
+    core->life_ms = 0; /* what was heard before says nothing of this one */
+    if (secret.size > 0) {
+        memcpy(s->secret, secret.data, secret.size);
+    }
+    if (core->state == VXC_CORE_READY && core->provisional) {
+        vxc_core_start_leaving(core, core->sent_ms);
+    } else if (core->state == VXC_CORE_READY) {
+        return vxc_core_begin_session(core, core->sent_ms);
+    }
+    return 0;
+}
+
+/* Which events the server is to repeat: those of the newest index too, for some of them may have
+ * been on their way; those that came are passed over then. */
+static uint64_t resume_index(const struct core_session *s)
+{
+    return s->event_index <= s->seen_index ? s->seen_index : s->event_index - 1;
+}
+
+/* ---- how long it outlives its connection ---- */
+
+static uint32_t close_grace_ms(const struct vxc_core *core)
+{
+    return core->session.kept ? 0 : core->options.close_grace_ms;
+}
+
+/* Until the server has answered it may go by either. */
+static void note_told_grace(struct core_session *s, uint32_t grace_ms)
+{
+    s->told_grace_ms = grace_ms;
+    if (grace_ms != 0 && (s->least_grace_ms == 0 || grace_ms < s->least_grace_ms)) {
+        s->least_grace_ms = grace_ms;
+    }
+}
+
+static struct vxc_message resume_message(struct vxc_core *core)
+{
+    struct core_session *s = &core->session;
+    struct vxc_message m = {.kind = VXC_KIND_SESSION_RESUME};
+
+    note_told_grace(s, close_grace_ms(core));
+    m.session_resume =
+        (struct vxc_msg_session_resume){.session = s->id,
+                                        .secret = vxc_slice(s->secret, s->secret_size),
+                                        .last_event_index = resume_index(s),
+                                        .close_grace_ms = s->told_grace_ms};
+    return m;
+}
+
+/* A session that is resumed where it is changes nothing but its grace. */
+static void tell_grace(struct vxc_core *core)
+{
+    struct core_session *s = &core->session;
+
+    if (core->state != VXC_CORE_READY || core->leaving || s->id == 0 || s->closing ||
+        s->told_grace_ms == close_grace_ms(core)) {
+        return; /* else the next connection tells it */
+    }
+    const struct vxc_message m = resume_message(core);
+    s->grace_id = vxc_core_next_id(core);
+    /* Without memory for it the next connection tells it. */
+    if (vxc_message_frame(&m, VXC_FRAME_REQUEST, s->grace_id, &core->out) != 0) {
+        s->grace_id = 0;
+    }
+}
+
+void vxc_core_set_close_grace(struct vxc_core *core, uint32_t grace_ms)
+{
+    core->options.close_grace_ms = grace_ms;
+    tell_grace(core);
+}
+
+void vxc_core_keep_session(struct vxc_core *core)
+{
+    core->session.kept = core->session.id != 0;
+    tell_grace(core);
+}
+
+void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m)
+{
+    core->session.grace_id = 0; /* refused: the next connection tells it */
+    if (m->kind == VXC_KIND_SESSION_REPLY) {
+        core->session.least_grace_ms = core->session.told_grace_ms;
+    }
+}
+
+bool vxc_core_is_telling_grace(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && core->session.grace_id != 0;
+}
+
+int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
+{
+    struct core_session *s = &core->session;
+    struct vxc_message m = {.kind = VXC_KIND_SESSION_OPEN};
+    int rv;
+
+    if (s->id == 0) {
+        note_told_grace(s, close_grace_ms(core));
+        m.session_open = (struct vxc_msg_session_open){.timeout_ms = s->timeout_ms,
+                                                       .name = vxc_buffer_slice(&s->name),
+                                                       .close_grace_ms = s->told_grace_ms};
+    } else {
+        m = resume_message(core);
+    }
+    s->grace_id = 0;    /* what a connection before this one has not answered */
+    core->mark_end = 0; /* its lease begins now, whatever is still to be answered */
+    core->session_id = vxc_core_next_id(core);
+    rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_id, &core->out);
+    /* Only on a new connection, which cannot have another session, and for our own session. */
+    if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
+        vxc_send_sequenced(core, now_ms);
+    }
+    return rv;
+}
+
+int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
+{
+    const int rv = core->session_id == 0 ? vxc_core_request_session(core, now_ms) : 0;
+
+    core->state = VXC_CORE_SESSION;
+    return rv;
+}
+
+/* The server rejects the requests behind a failed resume, so this attempt does not count. */
+static void recall_pipelined(struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->state == PENDING_SENT && p->sequence != 0) {
+            vxc_core_move(core, p, PENDING_WAITING);
+        }
+    }
+    vxc_send_restart(core);
+}
+
+/* ---- its end ---- */
+
+/* The close request whose earlier attempt may have ended the session, or NULL. */
+static struct pending *retried_close(const struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->kind == VXC_KIND_SESSION_CLOSE && p->ever_sent) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+/* The server does not know the session any more. What was sent under it may have taken effect. */
+void vxc_core_lose_session(struct vxc_core *core, const char *text)
+{
+    const uint64_t id = core->session.id;
+    struct vxc_error unknown = {0};
+    struct pending *p, *next;
+
+    (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
+                        "the session was lost before the response (%.400s); the outcome is unknown",
+                        text);
+    (void)snprintf(core->session.lost_reason, sizeof core->session.lost_reason, "%s", text);
+    core->session.wanted = false;
+    core->session.lost = true;
+    core->session.id = 0;
+    vxc_waiters_recall(core, UINT64_MAX);
+    for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        if (!vxc_core_is_of_session(p)) {
+            continue;
+        }
+        if (vxc_core_may_have_executed(p)) {
+            vxc_core_fail(core, p, unknown.code, unknown.text);
+        } else {
+            vxc_core_fail(core, p, VXC_ESESSION, text);
+        }
+    }
+    p = retried_close(core);
+    if (p != NULL) {
+        vxc_core_forget_locks(core);
+        vxc_core_finish(core, p, &(struct vxc_reply){.message = ""});
+        return;
+    }
+    vxc_core_lose_locks(core, text);
+    vxc_core_notice(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
+}
+
+void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
+{
+    if (core->session.on_done != NULL) {
+        core->session.wanted = false;
+        core->session.id = 0;
+        session_done(core, code, text);
+    }
+}
+
+/* Does the refusal say nothing about the session itself? It is asked for again then. */
+static bool is_for_a_while(const struct vxc_core *core, int code)
+{
+    switch (code) {
+    case VXC_EBUSY:
+    case VXC_ENOQUORUM:
+    case VXC_EUNKNOWN:
+        return true;
+    case VXC_ENOSPC: /* a resume may need a place in the log; the lease goes on */
+    case VXC_ENOMEM:
+        return core->session.id != 0;
+    default:
+        return false;
+    }
+}
+
+static int on_session_refused(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                              struct vxc_error *err)
+{
+    struct vxc_error text = {0};
+    struct vxc_reply reply;
+
+    vxc_payload_reply_of(m, &reply, &text);
+    if (reply.code == 0) {
+        return vxc_error_set(
+            err, VXC_EPROTO,
+            "the server responded to a session request with unexpected message kind %u", m->kind);
+    }
+    if (core->session.on_done == NULL) {
+        recall_pipelined(core);
+    }
+    if (reply.code == VXC_ENOTPRIMARY) {
+        vxc_core_note_primary(core, m->kind == VXC_KIND_ERROR_REPLY
+                                        ? m->error_reply.message
+                                        : m->leader_redirect.leader_address.bytes);
+        core->searching = true;
+        return vxc_core_not_primary(core, err);
+    }
+    if (reply.code == VXC_EDENIED && vxc_core_can_appeal(core)) {
+        core->searching = true;
+        return vxc_core_not_primary(core, err);
+    }
+    if (reply.code == VXC_EDENIED && core->session.id != 0 && core->session.on_done == NULL) {
+        /* Earlier releases report failed authentication only here. The session itself may be
+         * intact. */
+        core->searching = false;
+        return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
+    }
+    if (is_for_a_while(core, reply.code)) {
+        return vxc_error_set(err, reply.code, "cannot establish the session yet: %s",
+                             reply.message);
+    }
+    if (core->session.id != 0 && core->session.on_done == NULL) {
+        vxc_core_lose_session(core, reply.message);
+    } else {
+        core->session.wanted = false;
+        core->session.id = 0;
+    }
+    vxc_core_become_ready(core, now_ms);
+    session_done(core, reply.code, reply.message);
+    return 0;
+}
+
+int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                              struct vxc_error *err)
+{
+    const struct vxc_msg_session_reply *r = &m->session_reply;
+    struct core_session *s = &core->session;
+
+    core->session_id = 0;
+    if (m->kind != VXC_KIND_SESSION_REPLY) {
+        return on_session_refused(core, m, now_ms, err);
+    }
+    if (r->session == 0 || r->secret.size > sizeof s->secret) {
+        return vxc_error_set(
+            err, VXC_EPROTO,
+            "invalid session response from the server: no session id, or a secret of %zu bytes",
+            r->secret.size);
+    }
+    if (s->id == 0) {
+        s->seen_index = r->index;
+    }
+    s->id = r->session;
+    s->epoch = vxc_core_epoch(core);
+    core->server.primary = true; /* nobody else gives sessions */
+    s->timeout_ms = r->timeout_ms;
+    s->least_grace_ms = s->told_grace_ms;
+    s->is_attached = true;
+    s->closed_ms = s->denied_ms = 0; /* it has a connection again */
+    vxc_core_note_life(core, core->sent_bytes, true, now_ms);
+    if (r->secret.size > 0) {
+        memcpy(s->secret, r->secret.data, r->secret.size);
+        s->secret_size = r->secret.size;
+    }
+    if (r->resync) {
+        /* What is read again now has all up to here in it: none of that is to come a second
+         * time. */
+        s->event_index = r->index;
+        s->event_ordinal = s->event_watch = UINT64_MAX;
+        s->seen_index = r->index > s->seen_index ? r->index : s->seen_index;
+        vxc_core_notice(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
+    }
+    vxc_core_become_ready(core, now_ms);
+    tell_grace(core); /* it may have changed meanwhile */
+    session_done(core, 0, "");
+    return 0;
+}
+
+/* They time out at the next tick. In another session, a retry could be applied a second time. */
+static void abandon_sequenced(struct vxc_core *core)
+{
+    struct pending *p;
+
+    vxc_waiters_recall(core, UINT64_MAX);
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (vxc_core_is_of_session(p)) {
+            vxc_core_unprepare_lock(p);
+            p->deadline_ms = 0;
+            vxc_core_note_due(core, 0);
+        }
+    }
+}
+
+void vxc_core_forget_session(struct vxc_core *core)
+{
+    struct vxc_buffer name = core->session.name;
+    const bool close_failed = core->session.closing && core->session.is_attached;
+    const bool is_resuming = core->state != VXC_CORE_DOWN && core->session_id != 0;
+
+    abandon_sequenced(core);
+    if (core->session.id != 0 && (close_failed || is_resuming)) {
+        /* Further requests on this connection would renew the lease. */
+        vxc_core_start_leaving(core, core->sent_ms);
+    }
+    vxc_core_forget_locks(core);
+    core->session = (struct core_session){.name = name};
+    TAILQ_INIT(&core->session.locks);
+    core->session_id = 0;
+    if (core->state == VXC_CORE_SESSION) {
+        core->state = VXC_CORE_READY; /* a late response is ignored */
+    }
+}
+
+uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret)
+{
+    if (secret != NULL) {
+        *secret = vxc_slice(core->session.secret, core->session.secret_size);
+    }
+    return core->session.id;
+}
+
+bool vxc_core_has_lost_session(const struct vxc_core *core)
+{
+    return core->session.lost;
+}
+
+const char *vxc_core_lost_reason(const struct vxc_core *core)
+{
+    return core->session.lost_reason;
+}
+
+uint32_t vxc_core_lease_ms(const struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+    const bool is_left = s->kept && core->state == VXC_CORE_DOWN;
+
+    return (s->wanted || s->id != 0) && !is_left ? s->timeout_ms : 0;
+}
+
+uint64_t vxc_core_sequence(const struct vxc_core *core)
+{
+    return core->session.next_sequence;
+}

@@ -1,0 +1,317 @@
+/* Time: deadlines of requests, pings, and when a silent server is given up.
+ *
+ * A server that is nobody's only hope is given up soon: it is pinged as soon as a request has
+ * waited for VXC_CLIENT_ASK_MS in silence, and left VXC_CLIENT_SILENCE_MS after the ping. One that
+ * is merely slow is found again by the search for the primary, and given twice the time.
+ */
+#include "client/core/internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "base/timing/backoff.h"
+
+/* ---- pings ---- */
+
+static uint64_t ping_interval(const struct vxc_core *core)
+{
+    return vxc_max_u64(core->options.ping_interval_ms, 1);
+}
+
+/* Is a response owed that a new connection could get sooner? After packet loss, TCP retransmits
+ * later and later, so that holds for the only server too, if a session makes it safe. */
+static bool is_impatient(const struct vxc_core *core)
+{
+    return core->sent_count + core->window.overdue_count > 0 &&
+           (core->others || (core->session.id != 0 && !VXC_PLANTED(only_connection_is_kept)));
+}
+
+/* Other traffic does not postpone this, because not every response renews the lease. */
+static uint64_t renewal_due_ms(const struct vxc_core *core)
+{
+    if (core->session.id == 0) {
+        return UINT64_MAX;
+    }
+    return vxc_max_u64(core->life_ms, core->ping_ms) +
+           vxc_max_u64(core->session.timeout_ms / VXC_CLIENT_PINGS_PER_LEASE, 1);
+}
+
+/* When the next ping is due, if none is open. */
+static uint64_t ping_due_ms(const struct vxc_core *core)
+{
+    const uint64_t idle_ms = vxc_min_u64(core->sent_ms + ping_interval(core), renewal_due_ms(core));
+    uint64_t asked_ms = core->asked_ms > core->heard_ms ? core->asked_ms : core->heard_ms;
+
+    if (core->options.is_scout) {
+        return core->heard_ms + VXC_CLIENT_SCOUT_HELLO_MS;
+    }
+    if (!is_impatient(core)) {
+        return idle_ms;
+    }
+    asked_ms += VXC_CLIENT_ASK_MS;
+    return asked_ms < idle_ms ? asked_ms : idle_ms;
+}
+
+static void send_ping(struct vxc_core *core, uint64_t now_ms)
+{
+    const struct vxc_message ping = {.kind = VXC_KIND_PING};
+    if (vxc_message_frame(&ping, VXC_FRAME_REQUEST | VXC_FRAME_PING, vxc_core_next_id(core),
+                          &core->out) == 0) {
+        core->ping_open = true;
+        core->ping_end = core->out_offset + core->out.size + core->lent_bytes;
+        core->ping_ms = 0;
+        core->sent_ms = now_ms;
+    }
+}
+
+void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
+{
+    if (core->ping_open && core->state == VXC_CORE_READY && !core->leaving) {
+        vxc_core_note_life(core, core->ping_end, false, now_ms); /* it has its own send time */
+        vxc_core_renew_lease(core, core->ping_ms, now_ms);
+    }
+    core->ping_open = false;
+}
+
+/* While data arrives instead of a pong or the response to a resume, the server must still hear from
+ * the client. Every release accepts a pong for that, and does not respond. */
+static uint64_t keepalive_due_ms(const struct vxc_core *core)
+{
+    if (core->session.id == 0 || !(core->ping_open || core->state == VXC_CORE_SESSION) ||
+        core->heard_ms <= core->sent_ms || vxc_core_has_output(core)) {
+        return UINT64_MAX;
+    }
+    return core->sent_ms + core->session.timeout_ms / VXC_CLIENT_PINGS_PER_LEASE;
+}
+
+static void send_keepalive(struct vxc_core *core, uint64_t now_ms)
+{
+    const struct vxc_message pong = {.kind = VXC_KIND_PONG};
+
+    (void)vxc_message_frame(&pong, VXC_FRAME_PONG, 0, &core->out); /* or the next one is sent */
+    core->sent_ms = now_ms;
+}
+
+static void keep_alive(struct vxc_core *core, uint64_t now_ms)
+{
+    if (core->options.is_scout) {
+        vxc_core_send_hello(core);
+    } else {
+        send_ping(core, now_ms);
+    }
+}
+
+void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms)
+{
+    const struct vxc_message ask = {.kind = VXC_KIND_MEMBER_LIST};
+
+    if (core->options.on_members == NULL) {
+        return;
+    }
+    core->members_due_ms = now_ms + VXC_CLIENT_MEMBERS_MS;
+    core->members_id = vxc_core_next_id(core);
+    /* Without memory for it the next time will do. */
+    (void)vxc_message_frame(&ask, VXC_FRAME_REQUEST, core->members_id, &core->out);
+    core->members_end = core->out_offset + core->out.size + core->lent_bytes;
+}
+
+/* ---- silence ---- */
+
+/* How long a server may be silent that has to say something. */
+static uint64_t patience(const struct vxc_core *core)
+{
+    uint64_t alone = vxc_min_u64(3 * vxc_min_u64(ping_interval(core), VXC_CLIENT_SILENCE_MS_ALONE),
+                                 VXC_CLIENT_SILENCE_MS_ALONE);
+    uint64_t others =
+        vxc_backoff_delay(VXC_CLIENT_SILENCE_MS, VXC_CLIENT_SILENCE_MS_ALONE, core->silent_count);
+
+    /* After packet loss, a new connection recovers sooner than TCP's retransmissions. */
+    if (core->session.id != 0) {
+        const uint64_t lease_ms = core->session.timeout_ms;
+
+        alone = vxc_min_u64(vxc_min_u64(alone, lease_ms),
+                            vxc_max_u64(lease_ms / 2, VXC_CLIENT_SILENCE_MS));
+    }
+    if (core->state == VXC_CORE_HELLO && core->hello_ms != 0) {
+        return core->hello_ms < alone ? core->hello_ms : alone;
+    }
+    if (!core->others) {
+        return is_impatient(core) ? vxc_min_u64(2 * others, alone) : alone;
+    }
+    if (core->state == VXC_CORE_HELLO) {
+        others = VXC_CLIENT_HELLO_MS;
+    } else if (core->session.id != 0 && core->session.timeout_ms / 4 < others) {
+        others = core->session.timeout_ms / 4;
+    }
+    return others < alone ? others : alone;
+}
+
+/* When the server is silent for too long. */
+static uint64_t silent_ms(const struct vxc_core *core)
+{
+    uint64_t since_ms = core->sent_ms;
+
+    if (core->state == VXC_CORE_READY && !core->ping_open) {
+        return UINT64_MAX; /* nothing to say */
+    }
+    if (core->ping_open && core->ping_ms != 0) {
+        since_ms = core->ping_ms;
+    }
+    return (core->heard_ms > since_ms ? core->heard_ms : since_ms) + patience(core);
+}
+
+uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && core->ping_open ? silent_ms(core) - patience(core)
+                                                            : UINT64_MAX;
+}
+
+/* The longer patience is for a server that is still slow. Without a session it stays, because each
+ * reconnection leaves outcomes unknown. */
+void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+{
+    if (p->sequence != 0 && now_ms < p->written_ms + VXC_CLIENT_SILENCE_MS &&
+        !VXC_PLANTED(patience_never_shrinks)) {
+        core->silent_count = 0;
+    }
+}
+
+static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+{
+    const uint64_t since_ms = core->heard_ms != 0 ? core->heard_ms : core->sent_ms;
+
+    if (core->state != VXC_CORE_HELLO) { /* else we do not know who is silent */
+        core->silent_count = core->server.node_id == core->silent_node ? core->silent_count + 1 : 1;
+        core->silent_node = core->server.node_id;
+    }
+    return vxc_error_set(err, VXC_ETIMEOUT, "no response from the server for %llu ms",
+                         (unsigned long long)(now_ms - since_ms));
+}
+
+/* ---- requests ---- */
+
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
+{
+    const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
+    const bool is_held = vxc_core_may_write(core) && p->deadline_ms != 0 &&
+                         !vxc_core_may_have_executed(p); /* 0: its session was abandoned */
+    struct vxc_error obstacle = {0}, failure = {0};
+    const bool is_explained = vxc_core_explain_wait(core, &obstacle);
+    const char *cause = is_explained ? obstacle.text : core->trouble;
+
+    if (p->too_stale && core->searching) {
+        (void)vxc_error_set(&failure, VXC_ENOTPRIMARY,
+                            "the node's replication lag is unknown or above the staleness limit of "
+                            "%u ms, and %.380s",
+                            core->max_staleness_ms,
+                            is_explained ? cause : "no primary is reachable");
+        vxc_core_fail(core, p, failure.code, failure.text);
+    } else if (unasked && (core->searching || is_explained) && !is_held) {
+        vxc_core_fail(core, p, VXC_ENOTPRIMARY,
+                      is_explained ? cause : "the cluster has no primary");
+    } else if ((p->was_refused || core->send.is_stopped) && !vxc_core_may_have_executed(p)) {
+        vxc_core_fail(core, p, VXC_EBUSY,
+                      core->busy_text[0] != '\0' ? core->busy_text
+                                                 : "the server is busy; retry later");
+    } else if (is_held && !p->read) {
+        vxc_core_fail(
+            core, p, VXC_EBUSY,
+            "the request was not sent, because earlier ones were still in flight: the "
+            "cluster or the link is slow, or this client writes faster than them; reduce the rate");
+    } else {
+        (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
+                            unasked || p->read ? "" : "; the write may still take effect",
+                            cause[0] == '\0' ? "" : ": ", cause);
+        vxc_core_fail(core, p, failure.code, failure.text);
+    }
+}
+
+void vxc_core_hurry(struct vxc_core *core, uint64_t now_ms)
+{
+    struct pending *p;
+
+    vxc_waiters_recall(core, UINT64_MAX);
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        p->deadline_ms = p->deadline_ms < now_ms ? p->deadline_ms : now_ms;
+    }
+    vxc_core_note_due(core, now_ms);
+    vxc_core_give_up_session(core, VXC_ECLOSED, core->trouble);
+}
+
+/* Fails the overdue requests, and finds the next deadline. */
+static void expire_requests(struct vxc_core *core, uint64_t now_ms)
+{
+    struct pending *p, *next;
+
+    vxc_waiters_recall(core, now_ms);
+    for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        if (p->deadline_ms <= now_ms) {
+            vxc_window_on_timeout(&core->window, p, now_ms);
+            vxc_core_fail_overdue(core, p);
+        }
+    }
+    core->next_due_ms = core->waiters.due_ms;
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        vxc_core_note_due(core, p->deadline_ms);
+    }
+}
+
+/* ---- all of it ---- */
+
+int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+{
+    if (core->next_due_ms <= now_ms) {
+        expire_requests(core, now_ms);
+    }
+    vxc_send_waiting(core, now_ms);
+    vxc_core_doubt_session(core, now_ms);
+    if (core->state == VXC_CORE_DOWN) {
+        return 0;
+    }
+    if (core->out_torn) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory while copying a partly sent value");
+    }
+    if (core->state != VXC_CORE_HELLO && vxc_core_is_superseded(core, vxc_core_epoch(core))) {
+        return vxc_error_set(err, VXC_ECONFLICT, "a site failover has started a newer epoch");
+    }
+    if (core->leaving && (now_ms >= core->leave_ms || vxc_core_may_leave(core))) {
+        return vxc_core_not_primary(core, err);
+    }
+    if (silent_ms(core) <= now_ms) {
+        return give_up(core, now_ms, err);
+    }
+    if (keepalive_due_ms(core) <= now_ms) {
+        send_keepalive(core, now_ms);
+    }
+    if (core->state != VXC_CORE_READY) {
+        return 0;
+    }
+    if (core->members_due_ms <= now_ms) {
+        vxc_core_ask_members(core, now_ms);
+    }
+    if (!core->ping_open && ping_due_ms(core) <= now_ms) {
+        keep_alive(core, now_ms);
+    }
+    return 0;
+}
+
+uint64_t vxc_core_due_ms(const struct vxc_core *core)
+{
+    uint64_t due = vxc_min_u64(core->next_due_ms, vxc_core_doubt_ms(core));
+
+    if (core->state == VXC_CORE_DOWN) {
+        return due;
+    }
+    if (core->out_torn) {
+        return 0;
+    }
+    due = vxc_min_u64(due, vxc_min_u64(keepalive_due_ms(core), vxc_send_due_ms(core)));
+    if (core->state != VXC_CORE_READY) {
+        return vxc_min_u64(due, silent_ms(core));
+    }
+    return vxc_min_u64(
+        vxc_min_u64(due, core->leaving ? core->leave_ms : UINT64_MAX),
+        vxc_min_u64(core->members_due_ms, core->ping_open ? silent_ms(core) : ping_due_ms(core)));
+}

@@ -1,0 +1,91 @@
+/* Queued acquires. They can be many and wait for long, so they are kept out of the list that every
+ * other request searches, and return to their place in it only to be sent again. */
+#include "client/core/internal.h"
+
+#include "base/minmax.h"
+
+void vxc_waiters_enter(struct vxc_core *core, struct pending *p)
+{
+    struct core_waiters *w = &core->waiters;
+    struct pending *before = TAILQ_LAST(&w->list, pending_list);
+
+    while (before != NULL && before->order > p->order) {
+        before = TAILQ_PREV(before, pending_list, link);
+    }
+    vxc_send_unlink(core, p);
+    if (before != NULL) {
+        TAILQ_INSERT_AFTER(&w->list, before, p, link);
+    } else {
+        TAILQ_INSERT_HEAD(&w->list, p, link);
+    }
+    if (!p->was_queued) {
+        p->was_queued = true;
+        w->count++;
+        LIST_INSERT_HEAD(&w->buckets[p->sequence % WAITER_BUCKETS], p, of_bucket);
+    }
+    w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);
+}
+
+void vxc_waiters_leave(struct vxc_core *core, struct pending *p)
+{
+    struct pending *after = TAILQ_FIRST(&core->pending);
+
+    while (after != NULL && after->order < p->order) {
+        after = TAILQ_NEXT(after, link);
+    }
+    TAILQ_REMOVE(&core->waiters.list, p, link);
+    vxc_window_list(&core->window, p);
+    if (after != NULL) {
+        TAILQ_INSERT_BEFORE(after, p, link);
+    } else {
+        TAILQ_INSERT_TAIL(&core->pending, p, link);
+    }
+}
+
+void vxc_waiters_forget(struct vxc_core *core, struct pending *p)
+{
+    if (p->was_queued) {
+        core->waiters.count--;
+        LIST_REMOVE(p, of_bucket);
+    }
+}
+
+/* Newest first, so that each finds its place at the front of the list. */
+void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max)
+{
+    struct core_waiters *w = &core->waiters;
+    struct pending *before;
+
+    if (w->due_ms > deadline_ms_max) {
+        return;
+    }
+    w->due_ms = UINT64_MAX;
+    for (struct pending *p = TAILQ_LAST(&w->list, pending_list); p != NULL; p = before) {
+        before = TAILQ_PREV(p, pending_list, link);
+        if (p->deadline_ms <= deadline_ms_max) {
+            p->ever_sent = true;
+            vxc_core_move(core, p, PENDING_WAITING);
+        } else {
+            w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);
+        }
+    }
+}
+
+struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence)
+{
+    struct pending *p;
+
+    LIST_FOREACH(p, &core->waiters.buckets[sequence % WAITER_BUCKETS], of_bucket)
+    {
+        if (p->sequence == sequence) {
+            return p;
+        }
+    }
+    for (p = TAILQ_FIRST(&core->pending); p != NULL && p->sequence <= sequence;
+         p = TAILQ_NEXT(p, link)) {
+        if (p->kind == VXC_KIND_LOCK_ACQUIRE && p->sequence == sequence) {
+            return p;
+        }
+    }
+    return NULL;
+}

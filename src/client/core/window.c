@@ -1,0 +1,283 @@
+/* The send window: how much a client has in flight, and what it sheds when it is overloaded.
+ *
+ * Sent requests cannot be withdrawn or passed. So the window admits only what the link and the
+ * server complete within two round trips and VXC_CLIENT_WINDOW_QUEUE_MS. It counts requests and
+ * their expected responses, and is resized with each response. It outlives the connection, because
+ * a backlog that was sent all at once would time out as a whole.
+ *
+ * The responses to sequenced writes must also fit into the session's response cache.
+ *
+ * Under lasting overload, each request would reach the front of the queue just before its deadline,
+ * and then time out with an unknown outcome. So late requests fail unsent while the queue is long
+ * and grows, or if they cannot succeed any more. A backlog that can finish in time loses nothing.
+ */
+#include "client/core/internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+
+/* bytes by which a cached response can weigh more than its frame */
+enum { RESPONSE_OVERHEAD = 32 };
+
+/* ---- accounting ---- */
+
+static uint64_t size_of(const struct pending *p)
+{
+    return VXC_FRAME_HEADER_SIZE + p->payload_size + p->lent.size;
+}
+
+static void add(struct load *load, const struct pending *p)
+{
+    load->bytes += size_of(p);
+    load->data_reads += p->read && p->on_data;
+    load->writes += !p->read;
+}
+
+static void subtract(struct load *load, const struct pending *p)
+{
+    load->bytes -= size_of(p);
+    load->data_reads -= p->read && p->on_data;
+    load->writes -= !p->read;
+}
+
+static uint64_t weight_of(const struct core_window *w, const struct load *load)
+{
+    return load->bytes + load->data_reads * w->read_bytes + load->writes * w->write_bytes;
+}
+
+static uint64_t weight_of_one(const struct core_window *w, const struct pending *p)
+{
+    return size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+}
+
+void vxc_window_init(struct core_window *w)
+{
+    *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
+}
+
+void vxc_window_list(struct core_window *w, const struct pending *p)
+{
+    add(&w->listed, p);
+    if (w->late_since_ms != 0) {
+        add(&w->submitted, p);
+    }
+}
+
+void vxc_window_unlist(struct core_window *w, const struct pending *p)
+{
+    subtract(&w->listed, p);
+}
+
+void vxc_window_add(struct core_window *w, struct pending *p, uint64_t now_ms)
+{
+    p->earlier_reads = w->sent.data_reads;
+    add(&w->sent, p);
+    w->writes_since_floor += !p->read;
+    p->window_bytes = vxc_window_bytes(w);
+    p->written_ms = now_ms;
+}
+
+void vxc_window_remove(struct core_window *w, const struct pending *p)
+{
+    subtract(&w->sent, p);
+}
+
+uint64_t vxc_window_bytes(const struct core_window *w)
+{
+    return weight_of(w, &w->sent) + w->overdue_bytes;
+}
+
+/* ---- the limits ---- */
+
+/* A server without order would accept a write whose higher floor frees the cache, directly after it
+ * has refused an earlier one. With equal floors, a full cache refuses all that follow. */
+bool vxc_window_may_raise_floor(const struct vxc_core *core)
+{
+    return core->has_order || core->window.sent.writes == 0 || VXC_PLANTED(floor_raised_in_flight);
+}
+
+static bool fills_cache(const struct vxc_core *core)
+{
+    const struct core_window *w = &core->window;
+    const uint64_t count =
+        vxc_window_may_raise_floor(core) ? w->sent.writes : w->writes_since_floor;
+
+    return count >= VXC_SESSION_REPLIES_MAX ||
+           count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
+}
+
+/* A burst of reads can have much larger responses than the reads before it. */
+static bool awaits_read_sizes(const struct core_window *w)
+{
+    return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->more_reads &&
+           !VXC_PLANTED(reads_are_sent_at_once);
+}
+
+/* A single stall looks like a long round trip, and would allow a long queue for as long as the
+ * backlog lasts. So once such a queue has formed, it is drained to measure again. */
+static uint64_t bytes_max_now(const struct core_window *w)
+{
+    return w->raised_ms != 0 && w->latency_ms >= 2 * w->round_trip_ms &&
+                   !VXC_PLANTED(stall_widens_window)
+               ? VXC_CLIENT_WINDOW_BYTES_MIN
+               : w->bytes_max;
+}
+
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
+{
+    /* Closing has no sequence number, so it would pass a write that the server refuses. */
+    if (core->sent_count >= VXC_CLIENT_PENDING_MAX ||
+        (p->kind == VXC_KIND_SESSION_CLOSE && core->window.sent.writes > 0 &&
+         !VXC_PLANTED(close_passes_writes))) {
+        return true;
+    }
+    return !VXC_PLANTED(window_unlimited) &&
+           (vxc_window_bytes(&core->window) >= bytes_max_now(&core->window) ||
+            (p->sequence != 0 && fills_cache(core)) ||
+            (p->read && p->on_data && awaits_read_sizes(&core->window)));
+}
+
+/* ---- measuring ---- */
+
+static uint64_t latency_of(const struct pending *p, uint64_t now_ms)
+{
+    return now_ms > p->written_ms ? now_ms - p->written_ms : 1;
+}
+
+static uint64_t target_of(uint64_t round_trip_ms)
+{
+    return VXC_CLIENT_WINDOW_QUEUE_MS + 2 * round_trip_ms;
+}
+
+/* The bytes that would complete within the target latency at the rate that this request has seen.
+ * They are more than it had in flight if it was faster than the target. */
+static uint64_t bytes_in_target(const struct core_window *w, const struct pending *p,
+                                uint64_t latency_ms)
+{
+    const uint64_t target_ms = vxc_min_u64(target_of(w->round_trip_ms), p->timeout_ms / 2);
+
+    return p->window_bytes * target_ms / latency_ms;
+}
+
+/* Follows an increase faster than a decrease, because an underestimate causes refusals. */
+static void estimate(uint64_t *expected, uint64_t size)
+{
+    *expected = *expected == 0      ? size
+                : size >= *expected ? (*expected + size + 1) / 2
+                                    : *expected - (*expected - size + 7) / 8;
+}
+
+/* Whether the latest latency is a round trip without a queue. A window that has shrunk in vain
+ * gets such a sample, and grows again. */
+static bool shows_round_trip(const struct core_window *w, const struct pending *p)
+{
+    const uint64_t light_bytes = weight_of_one(w, p) + VXC_CLIENT_WINDOW_BYTES_MIN;
+
+    if (p->window_bytes >= light_bytes) {
+        return false;
+    }
+    if (vxc_window_bytes(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
+        return true;
+    }
+    /* The requests behind it may have shared its commit. A sharp rise counts nevertheless, until it
+     * is measured again, because a burst would time out while a minimal window grows. */
+    return w->raised_ms == 0 && w->latency_ms > 2 * target_of(w->round_trip_ms) &&
+           !VXC_PLANTED(slow_commit_closes_window);
+}
+
+static void measure_round_trip(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    if (w->latency_ms > w->round_trip_ms + VXC_CLIENT_WINDOW_QUEUE_MS) {
+        w->raised_ms = now_ms;
+    } else if (w->raised_ms != 0 && p->written_ms >= w->raised_ms) {
+        w->raised_ms = 0;
+        w->bytes_max =
+            vxc_max_u64(w->bytes_max * target_of(w->latency_ms) / target_of(w->round_trip_ms),
+                        VXC_CLIENT_WINDOW_BYTES_MIN);
+    }
+    w->round_trip_ms = w->latency_ms;
+}
+
+void vxc_window_on_response(struct core_window *w, const struct pending *p, uint64_t size,
+                            uint64_t now_ms)
+{
+    if (w->late_since_ms != 0) {
+        add(&w->answered, p);
+    }
+    if (!p->on_data) { /* others can take long for reasons of their own */
+        return;
+    }
+    w->latency_ms = latency_of(p, now_ms);
+    if (shows_round_trip(w, p)) {
+        measure_round_trip(w, p, now_ms);
+    }
+    w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
+    const uint64_t bytes = bytes_in_target(w, p, w->latency_ms);
+
+    /* A fast response to a small load does not show that a larger one would be slow. */
+    w->bytes_max =
+        vxc_max_u64(bytes, bytes < p->window_bytes ? VXC_CLIENT_WINDOW_BYTES_MIN : w->bytes_max);
+    if (p->read) {
+        w->more_reads = (size_t)vxc_max_u64(VXC_CLIENT_WINDOW_READS_GROWTH * p->earlier_reads,
+                                            w->more_reads * 7 / 8);
+    }
+    if (!VXC_PLANTED(window_ignores_responses)) {
+        estimate(p->read ? &w->read_bytes : &w->write_bytes, size + RESPONSE_OVERHEAD);
+    }
+}
+
+void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    if (p->state != PENDING_SENT || !p->on_data) {
+        return;
+    }
+    const uint64_t bytes = bytes_in_target(w, p, latency_of(p, now_ms));
+
+    if (bytes < p->window_bytes) {
+        w->bytes_max = vxc_max_u64(vxc_min_u64(bytes, w->bytes_max), VXC_CLIENT_WINDOW_BYTES_MIN);
+    }
+    /* The server still has to process it. If it freed the window, a backlog at its deadlines would
+     * be sent at the offered rate, and later requests would time out behind it. */
+    if (!VXC_PLANTED(window_freed_by_timeout)) {
+        w->overdue_count++;
+        w->overdue_bytes += weight_of_one(w, p);
+    }
+}
+
+/* The request's own size is no longer known, so it counts as the average. */
+void vxc_window_on_late_response(struct core_window *w)
+{
+    if (w->overdue_count > 0) {
+        w->overdue_bytes -= w->overdue_bytes / w->overdue_count;
+        w->overdue_count--;
+    }
+}
+
+/* ---- overload ---- */
+
+bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t now_ms)
+{
+    const uint64_t margin_ms = p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT;
+    const uint64_t half_ms = p->timeout_ms / 2;
+
+    if (!p->on_data || (p->ever_sent && !p->read) || VXC_PLANTED(late_writes_are_sent) ||
+        now_ms + vxc_min_u64(w->latency_ms, half_ms) + margin_ms <= p->deadline_ms) {
+        return false;
+    }
+    if (w->late_since_ms == 0) {
+        w->late_since_ms = now_ms;
+        w->submitted = w->answered = (struct load){0};
+    }
+    /* The throughput is measured from now on, because a fault may have caused the backlog. */
+    const uint64_t measured_ms = now_ms - w->late_since_ms;
+    /* The latest latency may be that of a stall. */
+    const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms));
+    const uint64_t waiting = weight_of(w, &w->listed) - weight_of(w, &w->sent);
+    const uint64_t answered = weight_of(w, &w->answered);
+    const bool is_overloaded =
+        (weight_of(w, &w->submitted) > answered || VXC_PLANTED(shrinking_queue_is_shed)) &&
+        (double)waiting * (double)measured_ms > (double)answered * (double)half_ms;
+
+    return VXC_PLANTED(late_burst_is_shed) ||
+           (measured_ms >= margin_ms / 2 && (is_overloaded || now_ms + usual_ms > p->deadline_ms));
+}

@@ -1,0 +1,169 @@
+/* The keeper: a thread that keeps the session alive while the program does other things.
+ *
+ * It begins with the first session, unless the program drives the client in a loop of its own, and
+ * ends with the client. Whenever nobody has driven for a while (VXC_CLIENT_KEEP_AFTER_MS, less for
+ * a short lease) it takes the driver's role: it reads, pings, connects again. Whoever wants to
+ * drive gets the role back at once. No callback of the program's ever runs here: they are held
+ * (core/held.c) until the program drives again, so they run on the threads that they always ran on.
+ *
+ * A session whose handle was given away may go on in another client, which closes our connection by
+ * that. So the keeper does not connect again for it: the two would take it from each other for
+ * ever.
+ */
+#define _GNU_SOURCE /* pthread_setname_np */
+#include "client/client_internal.h"
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/system/thread.h"
+
+#include <unistd.h>
+
+/* ---- its own thread ---- */
+
+/* Nobody else will keep the session, whoever drives right now. */
+static bool is_needed(const struct vxc_client *client)
+{
+    return !client->started && !client->self_driven && vxc_core_lease_ms(client->core) != 0;
+}
+
+static uint64_t begin_ms(const struct vxc_client *client)
+{
+    const uint64_t tenth_ms = vxc_core_lease_ms(client->core) / 10;
+
+    return client->driven_ms +
+           (tenth_ms < VXC_CLIENT_KEEP_AFTER_MS ? tenth_ms : VXC_CLIENT_KEEP_AFTER_MS);
+}
+
+static void drive(struct vxc_client *client)
+{
+    struct vxc_keeper *keeper = &client->keeper;
+
+    vxc_driver_take_role(client);
+    vxc_core_hold(client->core, true);
+    keeper->drives = true;
+    while (!keeper->recalled && !keeper->ends && is_needed(client)) {
+        vxc_socket_turn(client);
+        if (!keeper->recalled && !keeper->ends) {
+            vxc_driver_sleep(client, UINT64_MAX);
+        }
+    }
+    keeper->drives = keeper->recalled = false;
+    vxc_core_hold(client->core, false);
+    vxc_driver_give_role(client);
+    (void)pthread_cond_broadcast(&keeper->gone);
+}
+
+static void *run(void *data)
+{
+    struct vxc_client *client = data;
+    struct vxc_keeper *keeper = &client->keeper;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-keeper"); /* for people who look */
+    (void)pthread_mutex_lock(&client->lock);
+    while (!keeper->ends) {
+        if (client->driving || !is_needed(client)) {
+            keeper->waits = true;
+            (void)pthread_cond_wait(&keeper->changed, &client->lock);
+        } else if (vxc_client_now_ms(client) < begin_ms(client)) {
+            (void)vxc_thread_wait(&keeper->changed, &client->lock, begin_ms(client));
+        } else {
+            drive(client);
+        }
+        keeper->waits = false;
+    }
+    (void)pthread_mutex_unlock(&client->lock);
+    return NULL;
+}
+
+/* ---- what others want of it; the lock is held ---- */
+
+/* This process is a child of the one that has the thread: it has the client alone, as it was. */
+static bool is_orphaned(const struct vxc_client *client)
+{
+    return client->keeper.pid != 0 && client->keeper.pid != getpid();
+}
+
+static void forget(struct vxc_client *client)
+{
+    if (client->keeper.drives) {
+        client->driving = client->asleep = client->woken = false;
+        vxc_core_hold(client->core, false);
+    }
+    vxc_keeper_init(client); /* nobody waits in this process */
+}
+
+void vxc_keeper_init(struct vxc_client *client)
+{
+    client->keeper = (struct vxc_keeper){.pid = 0};
+    (void)pthread_cond_init(&client->keeper.changed, NULL);
+    (void)pthread_cond_init(&client->keeper.gone, NULL);
+}
+
+int vxc_keeper_begin(struct vxc_client *client)
+{
+    int rv = 0;
+
+    if (client->keeper.pid == 0 && !client->self_driven) {
+        rv = vxc_thread_create(&client->keeper.thread, run, client);
+        client->keeper.pid = rv == 0 ? getpid() : 0;
+    }
+    return rv == 0 ? 0
+                   : vxc_error_set(
+                         &client->error, VXC_ENOMEM,
+                         "cannot start the session keepalive thread (%s); to run without it, use "
+                         "your own event loop and call vxc_client_fd() before opening the session",
+                         strerror(rv));
+}
+
+void vxc_keeper_look(struct vxc_client *client)
+{
+    client->driven_ms = vxc_client_now_ms(client);
+    if (client->keeper.waits && is_needed(client)) {
+        client->keeper.waits = false; /* once is enough */
+        (void)pthread_cond_signal(&client->keeper.changed);
+    }
+}
+
+void vxc_keeper_recall(struct vxc_client *client)
+{
+    if (is_orphaned(client)) {
+        forget(client);
+        (void)vxc_keeper_begin(client); /* without it all is as it would be in a loop */
+    }
+    while (client->keeper.drives) {
+        client->keeper.recalled = true;
+        vxc_driver_wake(client);
+        (void)pthread_cond_wait(&client->keeper.gone, &client->lock);
+    }
+}
+
+void vxc_keeper_dismiss(struct vxc_client *client)
+{
+    if (!client->started && !client->self_driven) {
+        client->self_driven = true;
+        vxc_keeper_recall(client);
+    }
+}
+
+void vxc_keeper_end(struct vxc_client *client)
+{
+    if (is_orphaned(client)) {
+        forget(client);
+    }
+    if (client->keeper.pid != 0) {
+        client->keeper.ends = true;
+        vxc_keeper_recall(client);
+        (void)pthread_cond_signal(&client->keeper.changed);
+        (void)pthread_mutex_unlock(&client->lock);
+        vxc_check(pthread_join(client->keeper.thread, NULL) == 0);
+        (void)pthread_mutex_lock(&client->lock);
+        client->keeper.pid = 0;
+    }
+}
+
+void vxc_keeper_deinit(struct vxc_client *client)
+{
+    (void)pthread_cond_destroy(&client->keeper.changed);
+    (void)pthread_cond_destroy(&client->keeper.gone);
+}

@@ -1,0 +1,647 @@
+#include "cluster/snapshot/jobs.h"
+
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/system/thread.h"
+#include "cluster/snapshot/throttle.h"
+#include "fsm/prefetch.h"
+#include "storage/snapshot/internal.h"
+#include "storage/snapshot/spool.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+
+enum {
+    COMMIT_POLL_MS = 5,   /* while a snapshot waits for its commit or for an earlier thread */
+    SPACE_WAIT_MS = 5000, /* for the disk space that its commit needs */
+};
+
+#define TEXT_SPACE_NEEDED                                                                          \
+    "the writes since the start of the snapshot have filled the data disk; free disk space on "    \
+    "the node, or retry under a lighter load"
+
+enum state {
+    QUEUED,
+    COMMITTING,
+    WRITING,
+    READY,
+    FAILED,  /* its owner has not received the error yet */
+    DROPPED, /* it is freed when its thread has exited */
+};
+
+struct snapshot {
+    struct snapshot *next;
+    struct vxc_snapshots *all;
+    struct vxc_snapshot_request request; /* `path` is `target` */
+    char *target;
+    uint64_t id;
+    enum state state;
+    uint64_t index; /* that it must include */
+    uint64_t began_ms, ready_ms;
+    uint64_t asked_ms, read_ms; /* the owner's last request, and its last read */
+    uint64_t behind_ms;         /* for which the writer has waited for the reader */
+    uint64_t first_headroom;    /* when the writer started */
+    bool yields_space;          /* a save: that is why it is canceled */
+    struct vxc_error err;       /* FAILED */
+
+    /* Shared with the thread. It frees the spool, which the loop uses until it closes it. */
+    pthread_t thread;
+    bool has_thread;
+    struct vxc_spool *spool;
+    atomic_bool is_canceled, is_written, has_exited;
+    atomic_uint step;
+    _Atomic uint64_t done, total;
+    struct vxc_pace pace;
+    struct vxc_image_write_options write;
+    struct vxc_image_info info;
+    struct vxc_error write_err; /* valid once is_written */
+};
+
+struct vxc_snapshots {
+    struct vxc_snapshots_options options;
+    char *folder;
+    struct vxc_replica *replica; /* all three or none */
+    struct vxc_fsm *fsm;
+    struct vxc_store *store;
+    uint64_t last_id;
+    struct snapshot *first; /* in the order of their requests */
+};
+
+static uint64_t now_ms(const struct vxc_snapshots *all)
+{
+    return vxc_clock_ms(all->options.clock);
+}
+
+static void log_event(const struct snapshot *s, enum vxc_logged event)
+{
+    const bool is_ready = s->state == READY;
+
+    vxc_logger_event(s->all->options.logger, event,
+                     "id=%" PRIu64 " index=%" PRIu64 " ms=%" PRIu64 " bytes=%" PRIu64, s->id,
+                     is_ready ? s->info.applied_index : s->index, now_ms(s->all) - s->began_ms,
+                     is_ready ? s->info.file_bytes : 0);
+}
+
+/* ---- the thread ---- */
+
+static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+{
+    struct snapshot *s = data;
+
+    atomic_store(&s->done, 0); /* so that it never exceeds the total */
+    atomic_store(&s->total, total);
+    atomic_store(&s->step, (unsigned)step);
+    atomic_store(&s->done, done);
+    vxc_pace_pause(&s->pace);
+    return !atomic_load(&s->is_canceled);
+}
+
+static int put(void *spool, const void *bytes, size_t size, struct vxc_error *err)
+{
+    return vxc_spool_put(spool, bytes, size, err);
+}
+
+/* Freeing a spilled gigabyte takes a third of a second, so the thread stays to do that. */
+static void *run(void *data)
+{
+    struct snapshot *s = data;
+    const struct vxc_image_progress progress = {.data = s, .on_progress = on_progress};
+    struct vxc_store *store = s->all->store;
+    struct vxc_error *err = &s->write_err;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
+    vxc_thread_stand_back();
+    err->code = s->spool == NULL
+                    ? vxc_image_write(store, s->target, &s->write, &progress, &s->info, err)
+                    : vxc_image_stream(store, (struct vxc_image_sink){s->spool, put}, &s->write,
+                                       &progress, &s->info, err);
+    atomic_store(&s->is_written, true);
+    if (s->spool != NULL) {
+        (void)vxc_spool_await(s->spool, UINT64_MAX);
+        vxc_spool_free(s->spool, &s->pace.pauses);
+    }
+    atomic_store(&s->has_exited, true);
+    return NULL;
+}
+
+/* ---- the end of a snapshot ---- */
+
+static void stop(struct snapshot *s, enum state state)
+{
+    if (s->state == WRITING) {
+        vxc_pace_end(&s->pace);
+    }
+    if (!atomic_exchange(&s->is_canceled, true) && s->spool != NULL) {
+        vxc_spool_close(s->spool);
+    }
+    s->state = state;
+}
+
+static void join(struct snapshot *s)
+{
+    if (s->has_thread) {
+        vxc_pace_end(&s->pace);
+        (void)pthread_join(s->thread, NULL); /* fails for no thread of ours */
+        s->has_thread = false;
+    }
+}
+
+/* s->err is the outcome. */
+static void finish(struct snapshot *s)
+{
+    if (s->err.code != 0) {
+        vxc_logger_event(s->all->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
+                         "id=%" PRIu64 " why=\"%s\"", s->id, s->err.text);
+        stop(s, FAILED);
+    } else {
+        s->state = READY;
+        s->read_ms = s->ready_ms = now_ms(s->all);
+        vxc_pace_note_written(&s->pace);
+        log_event(s, s->target != NULL ? VXC_LOGGED_SNAPSHOT_SAVED : VXC_LOGGED_SNAPSHOT_READY);
+    }
+    if (s->target != NULL) {
+        s->state = DROPPED;
+        s->request.on_done(s->request.data, s->err.code, &s->info, &s->err);
+    }
+}
+
+static void fail(struct snapshot *s, int code, const char *text)
+{
+    (void)vxc_error_set(&s->err, code, "%s", text);
+    finish(s);
+}
+
+static void collect(struct snapshot *s)
+{
+    const struct vxc_snapshots_options *options = &s->all->options;
+
+    if (s->state == WRITING && atomic_load(&s->is_written)) {
+        s->err = s->write_err;
+        if (s->err.code == VXC_ECANCELED && s->yields_space) {
+            (void)vxc_error_set(&s->err, VXC_ENOSPC, TEXT_SPACE_NEEDED);
+        }
+        if (s->err.code == VXC_ECORRUPT && options->on_corrupt != NULL) {
+            options->on_corrupt(options->data);
+        }
+        finish(s);
+    }
+}
+
+static void free_dropped(struct vxc_snapshots *all, bool waits)
+{
+    for (struct snapshot **link = &all->first; *link != NULL;) {
+        struct snapshot *s = *link;
+
+        if (s->has_thread && (waits || atomic_load(&s->has_exited))) {
+            join(s);
+        }
+        if (s->state == DROPPED && !s->has_thread) {
+            *link = s->next;
+            vxc_free(s->target);
+            vxc_free(s);
+        } else {
+            link = &s->next;
+        }
+    }
+}
+
+void vxc_snapshots_cancel(struct vxc_snapshots *all)
+{
+    struct snapshot *s = all == NULL ? NULL : all->first;
+
+    while (s != NULL && (s->target == NULL || s->state == DROPPED)) {
+        s = s->next;
+    }
+    if (s != NULL && s->state == WRITING) {
+        atomic_store(&s->is_canceled, true);
+        join(s); /* it may have completed the file */
+        collect(s);
+    } else if (s != NULL) {
+        fail(s, VXC_ECANCELED, "the node is shutting down");
+    }
+}
+
+void vxc_snapshots_attach(struct vxc_snapshots *all, struct vxc_replica *replica,
+                          struct vxc_fsm *fsm, struct vxc_store *store)
+{
+    vxc_snapshots_cancel(all);
+    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
+        stop(s, DROPPED);
+    }
+    free_dropped(all, true);
+    all->replica = replica;
+    all->fsm = fsm;
+    all->store = store;
+}
+
+int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc_snapshots **out,
+                         struct vxc_error *err)
+{
+    struct vxc_snapshots *all = vxc_calloc(1, sizeof *all);
+    char *folder = vxc_strdup(options->folder);
+
+    if (all == NULL || folder == NULL) {
+        vxc_free(all);
+        vxc_free(folder);
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    *all = (struct vxc_snapshots){.options = *options, .folder = folder};
+    vxc_image_remove_folder(folder);
+    *out = all;
+    return 0;
+}
+
+void vxc_snapshots_free(struct vxc_snapshots *all)
+{
+    if (all != NULL) {
+        vxc_snapshots_attach(all, NULL, NULL, NULL);
+        vxc_image_remove_folder(all->folder);
+        vxc_free(all->folder);
+        vxc_free(all);
+    }
+}
+
+/* ---- admission ---- */
+
+static uint64_t headroom(const struct vxc_snapshots *all)
+{
+    struct vxc_replica_status status;
+
+    vxc_replica_status(all->replica, &status);
+    return status.headroom_bytes;
+}
+
+/* Whether a snapshot may start before those in the queue from `queued` on. When slots or disk space
+ * have run out, a reader that has stalled loses its snapshot. */
+static bool admit(struct vxc_snapshots *all, const struct snapshot *queued)
+{
+    const uint64_t now = now_ms(all);
+    struct snapshot *idlest = NULL;
+    uint64_t staged_bytes = 0;
+    unsigned count = 0;
+
+    for (struct snapshot *s = all->first; s != queued; s = s->next) {
+        collect(s);
+        if (s->state == FAILED || s->state == DROPPED) {
+            continue;
+        }
+        if (s->behind_ms + (s->state == READY ? now - s->ready_ms : 0) <
+            VXC_SNAPSHOT_EXCLUSIVE_MS) {
+            return false;
+        }
+        staged_bytes = vxc_max_u64(staged_bytes, vxc_spool_range(s->spool).spilled_bytes);
+        idlest = idlest == NULL || s->read_ms < idlest->read_ms ? s : idlest;
+        count++;
+    }
+    /* Only streamed snapshots are queued. A staged one must leave its own size free. */
+    if (count < VXC_SNAPSHOTS_MAX && (queued != NULL || staged_bytes <= headroom(all) / 2)) {
+        return true;
+    }
+    if (idlest == NULL || now - idlest->read_ms < VXC_SNAPSHOT_STALLED_MS) {
+        return false;
+    }
+    log_event(idlest, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
+    stop(idlest, DROPPED);
+    return true;
+}
+
+static struct snapshot *of_owner(struct vxc_snapshots *all, const void *owner)
+{
+    struct snapshot *s = all == NULL || owner == NULL ? NULL : all->first;
+
+    while (s != NULL && (s->state == DROPPED || s->request.owner != owner)) {
+        s = s->next;
+    }
+    return s;
+}
+
+static int check_request(struct vxc_snapshots *all, const struct vxc_snapshot_request *request,
+                         struct vxc_error *err)
+{
+    if (all == NULL) {
+        return vxc_error_set(err, VXC_EUNSUPPORTED, "this node does not support saving snapshots");
+    }
+    if (request->compression >= VXC_IMAGE_COMPRESSIONS) {
+        return vxc_error_set(err, VXC_EINVAL, "unknown snapshot compression method %u",
+                             request->compression);
+    }
+    if (all->store == NULL) {
+        return vxc_error_set(err, VXC_EBUSY, "this node has no state to save yet; retry later");
+    }
+    if (of_owner(all, request->owner) != NULL || (!request->is_streamed && !admit(all, NULL))) {
+        vxc_snapshots_hurry(all);
+        return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
+    }
+    return 0;
+}
+
+int vxc_snapshots_begin(struct vxc_snapshots *all, const struct vxc_snapshot_request *request,
+                        uint64_t *id, struct vxc_error *err)
+{
+    const int rv = check_request(all, request, err);
+    struct snapshot **link;
+    struct snapshot *s;
+
+    if (rv != 0) {
+        return rv;
+    }
+    s = vxc_calloc(1, sizeof *s);
+    if (s == NULL || (request->path != NULL && (s->target = vxc_strdup(request->path)) == NULL)) {
+        vxc_free(s);
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    s->all = all;
+    s->request = *request;
+    s->request.path = s->target;
+    s->state = request->is_streamed ? QUEUED : COMMITTING;
+    s->index = vxc_replica_ask_commit(all->replica); /* what is acknowledged is applied */
+    s->asked_ms = s->began_ms = now_ms(all);
+    vxc_pace_init(&s->pace);
+    for (link = &all->first; *link != NULL; link = &(*link)->next) {
+    }
+    *link = s;
+    *id = s->id = ++all->last_id;
+    return 0;
+}
+
+/* ---- turns ---- */
+
+static int create_spool(struct snapshot *s)
+{
+    s->spool = vxc_spool_create(0);
+    if (s->spool == NULL) {
+        return vxc_error_set(&s->err, VXC_ENOMEM, "out of memory");
+    }
+    return s->request.is_streamed ? 0 : vxc_spool_spill(s->spool, s->all->folder, &s->err);
+}
+
+static void start_writing(struct snapshot *s)
+{
+    const struct vxc_snapshots_options *options = &s->all->options;
+    int rv = s->target != NULL ? 0 : create_spool(s);
+
+    s->write = (struct vxc_image_write_options){
+        .compression = (enum vxc_image_compression)s->request.compression,
+        .node_id = options->node_id,
+        .origin = options->origin,
+        .saved_at_us = options->clock->wall_us(options->clock->data)};
+    memcpy(s->write.cluster_id, vxc_fsm_cluster_id(s->all->fsm), sizeof s->write.cluster_id);
+    if (rv == 0 && (rv = vxc_thread_create(&s->thread, run, s)) != 0) {
+        (void)vxc_error_set(&s->err, vxc_error_from_errno(rv),
+                            "cannot start a thread for the snapshot");
+    }
+    if (rv != 0) {
+        vxc_spool_free(s->spool, NULL);
+        s->spool = NULL;
+        finish(s);
+        return;
+    }
+    s->has_thread = true;
+    s->state = WRITING;
+    s->read_ms = now_ms(s->all);
+    s->first_headroom = headroom(s->all);
+}
+
+/* Whether the snapshots that have ended have released their disk space and their commits. */
+static bool are_others_released(struct vxc_snapshots *all)
+{
+    bool are_released = true;
+
+    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
+        if (s->has_thread && (s->state == FAILED || s->state == DROPPED)) {
+            vxc_pace_end(&s->pace);
+            are_released = false;
+        }
+    }
+    return are_released;
+}
+
+static void await_commit(struct snapshot *s)
+{
+    const int rv = vxc_replica_asked_commit(s->all->replica, s->index);
+
+    if (rv == 0 && are_others_released(s->all) &&
+        !vxc_replica_needs_pinned_pages(s->all->replica)) {
+        start_writing(s);
+    } else if (rv == VXC_ENOSPC && now_ms(s->all) - s->began_ms > SPACE_WAIT_MS) {
+        fail(s, rv, "not enough disk space to commit the state for the snapshot");
+    }
+}
+
+/* The writer of a streamed snapshot has been ahead of its reader for `ms`. */
+static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool_range *range,
+                         const struct vxc_store_stats *stats, const struct vxc_store_space *space)
+{
+    const uint64_t done = vxc_max_u64(atomic_load(&s->done), 1);
+    const uint64_t left = atomic_load(&s->total) - vxc_min_u64(done, atomic_load(&s->total));
+    struct vxc_pace_cost cost = {.spilled_bytes = range->spilled_bytes,
+                                 .remaining_bytes =
+                                     (uint64_t)((double)range->end / (double)done * (double)left),
+                                 .headroom_bytes = headroom(s->all),
+                                 .reserve_bytes = space->reserve};
+    struct vxc_error ignored;
+
+    /* Either difference alone also counts space that something else has taken. */
+    cost.pinned_bytes =
+        vxc_min_u64(stats->free_bytes - vxc_min_u64(stats->free_bytes, space->reusable),
+                    s->first_headroom - vxc_min_u64(s->first_headroom, cost.headroom_bytes) +
+                        space->reserve - vxc_min_u64(space->reserve, space->preallocated));
+    s->behind_ms += ms;
+    switch (vxc_pace_judge_reader(&s->pace, &cost)) {
+    case VXC_PACE_WAIT:
+        break;
+    case VXC_PACE_SPILL:
+        if (!range->is_spilling) {
+            (void)vxc_spool_spill(s->spool, s->all->folder, &ignored); /* it can still wait */
+        }
+        break;
+    case VXC_PACE_ABORT:
+        fail(s, VXC_ENOSPC,
+             "the snapshot is read too slowly, and the writes since its start would fill the data "
+             "disk; use a faster destination, or free disk space on the node");
+        break;
+    }
+}
+
+static void pace(struct snapshot *s, uint64_t log_bytes)
+{
+    const struct vxc_snapshots *all = s->all;
+    const struct vxc_pace_load load = {vxc_fsm_work(all->fsm), vxc_fsm_stalls(all->fsm),
+                                       vxc_fsm_stalled_us(all->fsm)};
+    const uint64_t ms = s->pace.first_file_bytes == 0 ? 0 : now_ms(all) - s->pace.looked_ms;
+    struct vxc_store_space space = {.disk_free = UINT64_MAX};
+    struct vxc_store_stats stats;
+
+    (void)vxc_store_space(all->store, &space); /* unknown space is unlimited */
+    vxc_store_stats(all->store, &stats);
+    vxc_pace_look(&s->pace, now_ms(all), load, &stats, log_bytes, space.disk_free);
+    if (s->state == WRITING && s->request.is_streamed) {
+        const struct vxc_spool_range range = vxc_spool_range(s->spool);
+
+        if (range.end - range.begin > VXC_SNAPSHOT_BUFFER_BYTES / 2) {
+            judge_reader(s, ms, &range, &stats, &space);
+        }
+    }
+}
+
+/* A save reports its outcome only after its thread has ended, which may still complete the file. */
+static void yield_space(struct snapshot *s)
+{
+    if (s->target == NULL) {
+        fail(s, VXC_ENOSPC, TEXT_SPACE_NEEDED);
+        return;
+    }
+    s->yields_space = true;
+    vxc_pace_end(&s->pace);
+    atomic_store(&s->is_canceled, true);
+}
+
+static void turn(struct snapshot *s, uint64_t log_bytes)
+{
+    const uint64_t now = now_ms(s->all);
+
+    collect(s);
+    if (s->state != DROPPED && s->target == NULL && now - s->asked_ms > VXC_SNAPSHOT_IDLE_MS) {
+        log_event(s, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
+        stop(s, DROPPED);
+    }
+    if (s->state == QUEUED && admit(s->all, s)) {
+        s->state = COMMITTING;
+    }
+    if (s->state == COMMITTING) {
+        await_commit(s);
+    }
+    if ((s->state == WRITING || s->state == READY) && vxc_pace_is_due(&s->pace, now)) {
+        pace(s, log_bytes);
+    }
+    if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->all->replica)) {
+        yield_space(s);
+    }
+}
+
+uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, uint64_t log_bytes)
+{
+    uint64_t wait_ms = UINT64_MAX;
+
+    free_dropped(all, false);
+    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
+        turn(s, log_bytes);
+        wait_ms = vxc_min_u64(wait_ms, s->state == COMMITTING ? COMMIT_POLL_MS : VXC_PACE_LOOK_MS);
+        if (s->state == QUEUED) {
+            vxc_snapshots_hurry(all);
+        }
+    }
+    return wait_ms;
+}
+
+void vxc_snapshots_hurry(struct vxc_snapshots *all)
+{
+    for (struct snapshot *s = all->first; s != NULL && s->state != QUEUED; s = s->next) {
+        vxc_pace_end(&s->pace);
+    }
+}
+
+/* ---- the owner's requests ---- */
+
+int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id,
+                       struct vxc_snapshot_view *view, struct vxc_error *err)
+{
+    struct vxc_spool_range range = {0};
+    struct snapshot *s = of_owner(all, owner);
+
+    if (s == NULL || s->id != id) {
+        (void)vxc_error_set(err, VXC_ENOTFOUND,
+                            "snapshot %" PRIu64
+                            " is not available on this connection: it expired unread, its "
+                            "connection was closed, or the node restarted; save a new snapshot",
+                            id);
+        return VXC_ENOTFOUND;
+    }
+    s->asked_ms = now_ms(all);
+    collect(s);
+    if (s->state == FAILED) {
+        *err = s->err;
+        stop(s, DROPPED);
+        return err->code;
+    }
+    if (s->spool != NULL) {
+        range = vxc_spool_range(s->spool);
+    }
+    *view = (struct vxc_snapshot_view){.id = s->id,
+                                       .step = (uint8_t)atomic_load(&s->step),
+                                       .is_paced = atomic_load(&s->pace.pauses),
+                                       .is_ready = s->state == READY,
+                                       .done = atomic_load(&s->done),
+                                       .total = atomic_load(&s->total),
+                                       .first_offset = range.begin,
+                                       .file_bytes = range.end,
+                                       .image = range.end > 0 ? &s->info : NULL};
+    return 0;
+}
+
+int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id, uint64_t offset,
+                       uint32_t size, struct vxc_buffer *out, struct vxc_error *err)
+{
+    struct vxc_snapshot_view view;
+    struct snapshot *s = of_owner(all, owner);
+    int rv = vxc_snapshots_look(all, owner, id, &view, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (offset > view.file_bytes || (!view.is_ready && offset == view.file_bytes)) {
+        return vxc_error_set(err, VXC_EBUSY, "this part of the snapshot has not been written yet");
+    }
+    if (size == 0 || size > VXC_SNAPSHOT_READ_SIZE_MAX) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "invalid snapshot read size of %" PRIu32 " bytes; expected 1 to %u",
+                             size, VXC_SNAPSHOT_READ_SIZE_MAX);
+    }
+    if (offset < view.first_offset) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "the bytes before offset %" PRIu64
+                             " have been discarded; read a streamed snapshot in order",
+                             view.first_offset);
+    }
+    size = (uint32_t)vxc_min_u64(size, view.file_bytes - offset);
+    vxc_buffer_clear(out);
+    if (vxc_buffer_reserve(out, size) != 0) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    s->read_ms = s->asked_ms;
+    rv = vxc_spool_get(s->spool, offset, out->data, size, err);
+    out->size = rv == 0 ? size : 0;
+    return rv;
+}
+
+void vxc_snapshots_release(struct vxc_snapshots *all, const void *owner, uint64_t offset)
+{
+    const struct snapshot *s = of_owner(all, owner);
+
+    if (s != NULL && s->request.is_streamed && (s->state == WRITING || s->state == READY)) {
+        vxc_spool_release(s->spool, offset);
+    }
+}
+
+bool vxc_snapshots_end(struct vxc_snapshots *all, const void *owner, uint64_t id)
+{
+    const struct snapshot *s = of_owner(all, owner);
+
+    if (s == NULL || s->id != id) {
+        return false;
+    }
+    vxc_snapshots_forget(all, owner);
+    return true;
+}
+
+void vxc_snapshots_forget(struct vxc_snapshots *all, const void *owner)
+{
+    struct snapshot *s = of_owner(all, owner);
+
+    if (s != NULL) {
+        stop(s, DROPPED);
+    }
+}

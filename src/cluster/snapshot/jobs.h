@@ -1,0 +1,103 @@
+/* The snapshots that a running node is making for its clients or its peers.
+ *
+ * A snapshot waits for its turn and for a commit of everything that was applied when it was
+ * requested. A thread then writes it into a spool (storage/snapshot/spool.h), from which its owner
+ * reads. A streamed snapshot needs no disk space, but its commit stays pinned for as long as the
+ * writer waits for the reader; throttle.h limits that cost. A staged snapshot is spilled from its first
+ * byte, because released clients and peers may wait for the end before they read.
+ *
+ * One snapshot is made at a time. After its reader has been behind for VXC_SNAPSHOT_EXCLUSIVE_MS,
+ * the next one starts beside it. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS
+ * without a request.
+ *
+ * A save writes a file for a program that embeds the node, and has no reader.
+ *
+ * Loop thread only. With NULL for the snapshots, a begin fails with VXC_EUNSUPPORTED and nothing is
+ * found. */
+#ifndef VXC_CLUSTER_SNAPSHOT_JOBS_H
+#define VXC_CLUSTER_SNAPSHOT_JOBS_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/log/logger.h"
+#include "base/system/clock.h"
+#include "consensus/replica/replica.h"
+#include "fsm/fsm.h"
+#include "storage/snapshot/snapshot.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct vxc_snapshots;
+
+struct vxc_snapshots_options {
+    const char *folder; /* for spilled snapshots; created when it is needed; copied */
+    const struct vxc_clock *clock;
+    const struct vxc_logger *logger;
+    uint64_t node_id;
+    void *data;
+    void (*on_corrupt)(void *data); /* a snapshot failed with VXC_ECORRUPT; may be NULL */
+    uint32_t origin;                /* for the header of each snapshot */
+};
+
+/* Removes the folder. VXC_ENOMEM. */
+int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc_snapshots **out,
+                         struct vxc_error *err);
+/* Call it before the store is closed. */
+void vxc_snapshots_free(struct vxc_snapshots *snapshots);
+
+/* Ends all snapshots and waits for their threads; a save reports VXC_ECANCELED. The arguments are
+ * borrowed, and all NULL while the node has no state. */
+void vxc_snapshots_attach(struct vxc_snapshots *snapshots, struct vxc_replica *replica,
+                          struct vxc_fsm *fsm, struct vxc_store *store);
+
+typedef void (*vxc_snapshots_done_cb)(void *data, int code, const struct vxc_image_info *info,
+                                      const struct vxc_error *err);
+
+struct vxc_snapshot_request {
+    const void *owner; /* only compared; it can have one snapshot. NULL for a save */
+    uint8_t compression;
+    bool is_streamed;
+    /* For a save. If the begin succeeds, on_done is called exactly once. */
+    const char *path;
+    vxc_snapshots_done_cb on_done;
+    void *data;
+};
+
+/* VXC_EBUSY: there is no state, the owner has a snapshot, or this one is not streamed and would
+ * have to wait. VXC_EINVAL: unknown compression. VXC_ENOMEM. */
+int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const struct vxc_snapshot_request *request,
+                        uint64_t *id, struct vxc_error *err);
+/* Ends a save that is in progress, and waits for its thread. */
+void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
+/* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
+uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, uint64_t log_bytes);
+/* The existing snapshots are no longer paced. */
+void vxc_snapshots_hurry(struct vxc_snapshots *snapshots);
+
+struct vxc_snapshot_view {
+    uint64_t id;
+    uint8_t step;  /* enum vxc_image_step */
+    bool is_paced; /* at present; a reader should be slow too */
+    bool is_ready; /* it is completely written */
+    uint64_t done, total;
+    uint64_t first_offset, file_bytes; /* the range that can be read */
+    /* NULL while file_bytes is 0. Until it is ready, only the header and `databases` are valid. */
+    const struct vxc_image_info *image;
+};
+/* VXC_ENOTFOUND: the owner has no such snapshot. Any other error is why it failed, and ends it. */
+int vxc_snapshots_look(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
+                       struct vxc_snapshot_view *view, struct vxc_error *err);
+/* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
+ * written yet. VXC_EINVAL: they were released. Otherwise fails like a look. */
+int vxc_snapshots_read(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
+                       uint64_t offset, uint32_t size, struct vxc_buffer *out,
+                       struct vxc_error *err);
+/* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
+void vxc_snapshots_release(struct vxc_snapshots *snapshots, const void *owner, uint64_t offset);
+/* True if the owner had it. */
+bool vxc_snapshots_end(struct vxc_snapshots *snapshots, const void *owner, uint64_t id);
+/* The owner is gone. */
+void vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
+
+#endif

@@ -1,0 +1,588 @@
+#include "cluster/snapshot/sender.h"
+
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "base/timing/backoff.h"
+#include "cluster/snapshot/throttle.h"
+#include "consensus/replica/sites/remote.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum {
+    LOOK_MS = 50,    /* between checks of a transfer */
+    OFFER_MS = 1000, /* between two offers to a peer, and two attempts after a failure */
+    PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
+    QUESTIONS_MAX = 2 * VXC_PEER_IMAGE_INFLIGHT,
+    REPLAY_BYTES_MAX = 16 * 1024 * 1024, /* that a peer receives before a compaction overtakes it */
+};
+
+#define TEXT_LOW_ON_SPACE "the primary is low on disk space"
+
+struct question {
+    uint64_t offset;
+    uint32_t size;
+};
+
+/* A peer that needs a snapshot. */
+struct consumer {
+    uint64_t peer; /* 0 = the slot is free */
+    uint64_t heard_ms;
+    uint64_t held_index; /* the log after this entry is held for it; 0 = none */
+
+    /* The engine's side. */
+    bool needs_offer;
+    uint64_t offered_ms;
+    uint64_t match_index;      /* when it was last checked */
+    struct vxc_log_base offer; /* index 0 = none yet */
+    struct vxc_buffer configuration;
+
+    /* The peer's side. */
+    bool is_waiting; /* for the name of a snapshot, which `want` has requested */
+    struct vxc_msg_peer_image_want want;
+    uint64_t id; /* of its snapshot; 0 = none */
+    bool is_streamed;
+    uint64_t state_bytes;          /* in use when that was begun */
+    struct vxc_snapshot_view view; /* `image` is valid only within a turn */
+    uint64_t image_index;          /* where it ends; 0 = not known yet */
+    uint64_t sent_ms;              /* the last piece */
+    uint32_t questions_count;
+    struct question questions[QUESTIONS_MAX]; /* oldest first */
+};
+
+struct vxc_supply {
+    struct vxc_supply_options options;
+    struct vxc_snapshots *snapshots;
+    struct vxc_replica *replica; /* all four or none */
+    struct vxc_fsm *fsm;
+    struct vxc_store *store;
+    struct vxc_log *log;
+
+    uint64_t names;           /* random, so that a name is not repeated after a restart */
+    bool is_active;           /* there may be consumers */
+    bool has_failed;          /* a transfer was abandoned, and no peer has caught up since */
+    uint64_t held_index;      /* the lowest of the consumers; UINT64_MAX = none */
+    uint64_t retry_ms;        /* no snapshot is begun before, because the last one failed */
+    uint64_t remote_retry_ms; /* nor offered to a remote standby */
+    uint64_t remote_delay_ms; /* the pause before that; 0 = the last transfer succeeded */
+    struct consumer consumers[PEERS_MAX];
+    uint32_t first; /* the consumer that is answered first in the next turn */
+    struct vxc_buffer piece;
+};
+
+static uint64_t now_ms(const struct vxc_supply *s)
+{
+    return vxc_clock_ms(s->options.clock);
+}
+
+/* Never 0, which on the wire means none. */
+static uint64_t name_of(const struct vxc_supply *s, const struct consumer *c)
+{
+    return (s->names << 16 ^ c->id) | 1ull << 63;
+}
+
+static bool is_remote(const struct vxc_supply *s, const struct consumer *c)
+{
+    return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
+}
+
+static void send_code(struct vxc_supply *s, uint64_t peer, uint64_t image, uint64_t offset,
+                      int code)
+{
+    struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
+
+    m.peer_image_bytes.image = image;
+    m.peer_image_bytes.offset = offset;
+    m.peer_image_bytes.code = code;
+    (void)s->options.send(s->options.data, peer, &m); /* if it is lost, the peer asks again */
+}
+
+/* ---- consumers ---- */
+
+/* Adds the peer if necessary. NULL if there is no state or no slot. */
+static struct consumer *find(struct vxc_supply *s, uint64_t peer)
+{
+    struct consumer *found = NULL;
+
+    for (struct consumer *c = s->consumers; s->replica != NULL && c < s->consumers + PEERS_MAX;
+         c++) {
+        if (c->peer == peer || (c->peer == 0 && found == NULL)) {
+            found = c;
+        }
+    }
+    if (found != NULL) {
+        found->peer = peer;
+        found->heard_ms = now_ms(s);
+        s->is_active = true;
+    }
+    return found;
+}
+
+/* The peer receives VXC_ENOTFOUND for its next request. */
+static void drop_snapshot(struct vxc_supply *s, struct consumer *c, const char *why)
+{
+    if (c->id != 0) {
+        vxc_snapshots_forget(s->snapshots, c);
+        vxc_logger_event(s->options.logger, VXC_LOGGED_PEER_IMAGE_DROPPED,
+                         "index=%" PRIu64 " why=\"%s\"", c->image_index, why);
+    }
+    c->id = c->image_index = c->questions_count = 0;
+    c->view = (struct vxc_snapshot_view){0};
+}
+
+/* Also releases its log. */
+static void remove_consumer(struct vxc_supply *s, struct consumer *c, const char *why)
+{
+    drop_snapshot(s, c, why);
+    vxc_buffer_free(&c->configuration);
+    *c = (struct consumer){0};
+}
+
+static void postpone_remote(struct vxc_supply *s, const char *why)
+{
+    s->remote_delay_ms = vxc_backoff_next(VXC_REMOTE_IMAGE_DELAY_MS_MIN,
+                                          VXC_REMOTE_IMAGE_DELAY_MS_MAX, s->remote_delay_ms);
+    s->remote_retry_ms = now_ms(s) + s->remote_delay_ms;
+    vxc_logger_event(s->options.logger, VXC_LOGGED_REMOTE_SNAPSHOT_ABANDONED,
+                     "retry_ms=%" PRIu64 " why=\"%s\"", s->remote_delay_ms, why);
+}
+
+/* The transfer has failed, and the next one may fail for the same reason. */
+static void abandon(struct vxc_supply *s, struct consumer *c, const char *why)
+{
+    if (c->is_waiting && c->offer.index == 0) {
+        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* it can ask another member */
+    }
+    if (is_remote(s, c) && now_ms(s) >= s->remote_retry_ms) {
+        postpone_remote(s, why);
+    }
+    s->has_failed = true;
+    remove_consumer(s, c, why);
+}
+
+static bool is_postponed(struct vxc_supply *s, const struct consumer *c)
+{
+    if (!is_remote(s, c)) {
+        return false;
+    }
+    if (now_ms(s) >= s->remote_retry_ms && vxc_replica_is_low_on_space(s->replica)) {
+        postpone_remote(s, TEXT_LOW_ON_SPACE);
+    }
+    return now_ms(s) < s->remote_retry_ms;
+}
+
+/* ---- the held log ---- */
+
+/* 0 unless this node is the primary. */
+static uint64_t match_index(const struct vxc_supply *s, uint64_t peer)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t count = vxc_replica_members(s->replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id == peer) {
+            return members[i].match_index;
+        }
+    }
+    return 0;
+}
+
+/* On a full disk the log needs its segments back for deletes. */
+static uint64_t held_bytes_max(const struct vxc_supply *s, const struct consumer *c)
+{
+    struct vxc_log_stats log;
+
+    vxc_log_stats(s->log, &log);
+    if (log.no_space) {
+        return log.segment_size / 2;
+    }
+    if (s->options.retention_bytes == 0) {
+        return VXC_LOG_HELD_BYTES_MAX;
+    }
+    return vxc_max_u64(s->options.retention_bytes,
+                       is_remote(s, c) ? log.segment_size : VXC_LOG_HELD_BYTES_MAX);
+}
+
+/* Returns whether the peer no longer needs the held log. Installing the snapshot is not enough: the
+ * log could be compacted up to the last or the next commit of the state, and the peer would need
+ * another one. For a remote standby, log retention prevents that. With little disk space, writes
+ * need it more. */
+static bool track_replay(struct vxc_supply *s, struct consumer *c)
+{
+    const uint64_t match = match_index(s, c->peer);
+    const bool has_advanced = match != c->match_index;
+
+    c->match_index = match;
+    if (c->offer.index == 0 || match < c->offer.index) {
+        return false;
+    }
+    if (has_advanced) {
+        c->heard_ms = now_ms(s);
+        c->needs_offer = false;
+    } else if (c->needs_offer) { /* it has this one, and needs a newer one */
+        drop_snapshot(s, c, "the peer needs a newer snapshot");
+        c->offer.index = c->held_index = 0;
+        return false;
+    }
+    if (is_remote(s, c) || vxc_replica_is_low_on_space(s->replica) ||
+        VXC_PLANTED(log_released_at_install)) {
+        return true;
+    }
+    return match >= vxc_store_meta(s->store)->applied_index &&
+           vxc_log_bytes_after(s->log, match) <= REPLAY_BYTES_MAX;
+}
+
+static void judge(struct vxc_supply *s, struct consumer *c)
+{
+    if (track_replay(s, c)) {
+        s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
+        s->has_failed = false;
+        remove_consumer(s, c, "the peer has caught up");
+    } else if (now_ms(s) - c->heard_ms > VXC_SNAPSHOT_IDLE_MS) {
+        remove_consumer(s, c, "no peer needs the snapshot");
+    } else if (c->held_index == 0) {
+        return;
+    } else if (vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c)) {
+        abandon(s, c, "too much Raft log has accumulated since the snapshot");
+    } else if (c->held_index < vxc_replica_base_index(s->replica)) {
+        abandon(s, c, "the Raft log was truncated past the snapshot, because the disk is full");
+    } else if (vxc_replica_is_low_on_space(s->replica) && is_remote(s, c)) {
+        abandon(s, c, TEXT_LOW_ON_SPACE);
+    }
+}
+
+/* Pacing must not prolong a loss of redundancy, nor be the reason that a transfer fails. */
+static bool is_urgent(const struct vxc_supply *s, const struct consumer *c)
+{
+    return is_remote(s, c) || !vxc_replica_can_do_without(s->replica, c->peer) || s->has_failed ||
+           vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c) / 4 ||
+           vxc_replica_is_low_on_space(s->replica);
+}
+
+/* ---- the offer ---- */
+
+/* It names the last commit. The snapshot is only made when the peer requests it, possibly from
+ * another member, and ends there or later. */
+static void offer(struct vxc_supply *s, struct consumer *c)
+{
+    const struct vxc_store_meta *meta = vxc_store_meta(s->store);
+
+    if (c->offer.index == 0 || c->offer.index < vxc_replica_base_index(s->replica)) {
+        vxc_buffer_clear(&c->configuration);
+        if (meta->configuration.size == 0 || is_postponed(s, c) ||
+            vxc_buffer_append(&c->configuration, meta->configuration.data,
+                              meta->configuration.size) != 0) {
+            return;
+        }
+        c->offer = (struct vxc_log_base){.index = meta->applied_index,
+                                         .term = meta->applied_term,
+                                         .configuration_index = meta->configuration_index,
+                                         .configuration = vxc_buffer_slice(&c->configuration)};
+        c->held_index = c->held_index != 0 ? c->held_index : c->offer.index;
+    }
+    c->needs_offer = false;
+    c->offered_ms = now_ms(s);
+    vxc_replica_offer_image(s->replica, c->peer, &c->offer);
+}
+
+/* ---- the snapshot ---- */
+
+static void begin(struct vxc_supply *s, struct consumer *c)
+{
+    const struct vxc_snapshot_request request = {
+        .owner = c, .compression = VXC_IMAGE_LZ4, .is_streamed = c->want.stream};
+    const uint64_t applied = vxc_fsm_applied_index(s->fsm);
+    struct vxc_error err = {0};
+
+    if (c->want.index > applied) {
+        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further */
+        c->is_waiting = false;
+    } else if (now_ms(s) >= s->retry_ms && !is_postponed(s, c) &&
+               vxc_snapshots_begin(s->snapshots, &request, &c->id, &err) == 0) {
+        c->is_streamed = request.is_streamed;
+        c->state_bytes = vxc_store_size(s->store);
+        c->held_index = applied;
+    }
+}
+
+static void look(struct vxc_supply *s, struct consumer *c)
+{
+    struct vxc_error err = {0};
+    const int rv = vxc_snapshots_look(s->snapshots, c, c->id, &c->view, &err);
+
+    if (rv == VXC_ENOTFOUND) {
+        drop_snapshot(s, c, "another peer needs a snapshot");
+    } else if (rv != 0) {
+        s->retry_ms = now_ms(s) + OFFER_MS;
+        abandon(s, c, err.text);
+    } else if (c->view.image != NULL) {
+        c->image_index = c->view.image->applied_index;
+    }
+}
+
+/* A released peer needs the size first. */
+static bool can_name(const struct consumer *c)
+{
+    return c->is_streamed ? c->image_index != 0 : c->view.is_ready;
+}
+
+static void name_snapshot(struct vxc_supply *s, struct consumer *c)
+{
+    const struct vxc_image_info *info = c->view.image;
+    struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
+
+    m.peer_image.image = name_of(s, c);
+    m.peer_image.file_bytes = c->is_streamed ? 0 : info->file_bytes;
+    m.peer_image.index = info->applied_index;
+    m.peer_image.index_term = info->applied_term;
+    m.peer_image.configuration_index = info->configuration_index;
+    m.peer_image.configuration = vxc_slice(info->configuration, info->configuration_size);
+    m.peer_image.state_bytes = c->state_bytes;
+    (void)s->options.send(s->options.data, c->peer, &m); /* if it is lost, the peer asks again */
+    c->is_waiting = false;
+}
+
+/* Whether the peer's snapshot can serve its request. A peer that had no space for it may have
+ * enough for a state that has shrunk since. */
+static bool can_reuse(struct vxc_supply *s, const struct consumer *c)
+{
+    const uint64_t offset = c->want.image == name_of(s, c) ? c->want.offset : 0;
+    const bool has_shrunk =
+        c->state_bytes >= VXC_DISK_FLOOR_BYTES && vxc_store_size(s->store) < c->state_bytes / 2;
+
+    return c->is_streamed == c->want.stream &&
+           (c->image_index == 0 ||
+            (c->image_index >= c->want.index && offset >= c->view.first_offset &&
+             (offset != 0 || !has_shrunk)));
+}
+
+/* ---- pieces ---- */
+
+/* Sends the next piece of the oldest request, and returns its size. Longer turns send larger
+ * pieces, so a paced rate does not depend on the load. */
+static uint64_t answer_some(struct vxc_supply *s, struct consumer *c)
+{
+    const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
+    struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
+    struct vxc_msg_peer_image_bytes *piece = &m.peer_image_bytes;
+    struct question *q = &c->questions[0];
+    const bool is_past_end = q->offset >= c->view.file_bytes;
+    struct vxc_error err = {0};
+
+    if ((is_past_end && !c->view.is_ready) || (c->view.is_paced && elapsed_ms < VXC_PACE_SEND_MS)) {
+        return 0;
+    }
+    piece->image = name_of(s, c);
+    piece->offset = q->offset;
+    if (!is_past_end) {
+        const uint64_t size_max =
+            c->view.is_paced ? elapsed_ms * VXC_PACE_SEND_BYTES_PER_MS : q->size;
+
+        piece->code = vxc_snapshots_read(s->snapshots, c, c->id, q->offset,
+                                         (uint32_t)vxc_min_u64(q->size, size_max), &s->piece, &err);
+        piece->bytes = piece->code == 0 ? vxc_buffer_slice(&s->piece) : piece->bytes;
+    }
+    if (s->options.send(s->options.data, c->peer, &m) == VXC_EBUSY) {
+        return 0;
+    }
+    c->sent_ms = now_ms(s);
+    q->offset += piece->bytes.size;
+    q->size -= (uint32_t)piece->bytes.size;
+    if (q->size == 0 || piece->bytes.size == 0) {
+        memmove(c->questions, c->questions + 1, --c->questions_count * sizeof *c->questions);
+    }
+    return piece->bytes.size;
+}
+
+/* One piece for each peer in turn, until the turn has sent enough. True if requests remain. */
+static bool answer_all(struct vxc_supply *s)
+{
+    uint64_t sent = 0;
+    bool has_more = false;
+
+    for (uint32_t i = 0; i < PEERS_MAX; i++) {
+        struct consumer *c = &s->consumers[(s->first + i) % PEERS_MAX];
+
+        if (c->questions_count == 0 ||
+            (s->options.is_full != NULL && s->options.is_full(s->options.data, c->peer))) {
+            continue;
+        }
+        sent += sent < VXC_PEER_IMAGE_TURN_BYTES ? answer_some(s, c) : 0;
+        has_more = has_more || c->questions_count != 0;
+    }
+    s->first = (s->first + 1) % PEERS_MAX;
+    return has_more;
+}
+
+/* ---- input ---- */
+
+void vxc_supply_on_wanted(struct vxc_supply *s, uint64_t peer)
+{
+    struct consumer *c = find(s, peer);
+
+    if (c != NULL) {
+        c->needs_offer = true;
+    }
+}
+
+static void on_want(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_peer_image_want *want)
+{
+    struct consumer *c = find(s, peer);
+
+    if (c == NULL) {
+        send_code(s, peer, 0, 0, s->replica == NULL ? VXC_ENOTFOUND : VXC_EBUSY);
+        return;
+    }
+    c->is_waiting = true;
+    c->want = *want;
+    c->questions_count = 0;
+    if (!can_name(c)) { /* the offset changes with any progress, also that of the commit */
+        send_code(s, peer, 0,
+                  c->view.step + c->view.done +
+                      (c->view.file_bytes != 0 ? c->view.file_bytes : vxc_store_progress(s->store)),
+                  VXC_EBUSY);
+    }
+}
+
+static void on_read(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_peer_image_read *read)
+{
+    struct consumer *c = find(s, peer);
+
+    if (c == NULL || !can_name(c) || read->image != name_of(s, c)) {
+        send_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
+        return;
+    }
+    vxc_snapshots_release(s->snapshots, c, read->stored);
+    if (c->questions_count != 0 && read->offset <= c->questions[c->questions_count - 1].offset) {
+        c->questions_count = 0; /* it repeats its requests, and must not take this for silence */
+        send_code(s, peer, read->image, read->offset, VXC_EBUSY);
+    }
+    if (c->questions_count < QUESTIONS_MAX) {
+        c->questions[c->questions_count++] = (struct question){read->offset, read->size};
+    }
+}
+
+void vxc_supply_on_message(struct vxc_supply *s, uint64_t peer, const struct vxc_message *message)
+{
+    if (peer != 0 && message->kind == VXC_KIND_PEER_IMAGE_WANT) {
+        on_want(s, peer, &message->peer_image_want);
+    } else if (peer != 0 && message->kind == VXC_KIND_PEER_IMAGE_READ &&
+               message->peer_image_read.image != 0) {
+        on_read(s, peer, &message->peer_image_read);
+    }
+}
+
+/* ---- turns ---- */
+
+static void serve(struct vxc_supply *s, struct consumer *c)
+{
+    if (c->needs_offer && now_ms(s) - c->offered_ms >= OFFER_MS) {
+        offer(s, c);
+    }
+    if (c->id != 0 && is_urgent(s, c)) {
+        vxc_snapshots_hurry(s->snapshots);
+    }
+    if (c->id != 0) {
+        look(s, c);
+    }
+    if (c->is_waiting && !can_reuse(s, c)) {
+        drop_snapshot(s, c, "the peer needs a new snapshot");
+    }
+    if (c->is_waiting && c->id == 0) {
+        begin(s, c);
+    } else if (c->is_waiting && can_name(c)) {
+        name_snapshot(s, c);
+    }
+}
+
+uint64_t vxc_supply_turn(struct vxc_supply *s)
+{
+    const uint64_t wait_ms = vxc_snapshots_turn(
+        s->snapshots, s->held_index == UINT64_MAX ? 0 : vxc_log_bytes_after(s->log, s->held_index));
+
+    if (!s->is_active) {
+        return wait_ms;
+    }
+    s->is_active = false;
+    s->held_index = UINT64_MAX;
+    for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+        if (c->peer != 0) {
+            judge(s, c);
+        }
+        if (c->peer != 0) {
+            serve(s, c);
+            s->is_active = true;
+        }
+        s->held_index =
+            c->held_index != 0 ? vxc_min_u64(s->held_index, c->held_index) : s->held_index;
+    }
+    vxc_replica_hold_log(s->replica, s->held_index);
+    return answer_all(s) ? 1 : vxc_min_u64(wait_ms, LOOK_MS);
+}
+
+uint64_t vxc_supply_index(const struct vxc_supply *s)
+{
+    uint64_t index = 0;
+
+    for (const struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+        index = vxc_max_u64(index, c->image_index);
+    }
+    return index;
+}
+
+/* ---- creation and teardown ---- */
+
+int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_supply **supply,
+                      struct vxc_error *err)
+{
+    const struct vxc_snapshots_options snapshots = {.folder = options->folder,
+                                                    .clock = options->clock,
+                                                    .logger = options->logger,
+                                                    .node_id = options->node_id};
+    struct vxc_supply *s = vxc_calloc(1, sizeof *s);
+    int rv;
+
+    if (s == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    s->options = *options;
+    s->held_index = UINT64_MAX;
+    options->clock->random(options->clock->data, &s->names, sizeof s->names);
+    rv = vxc_snapshots_create(&snapshots, &s->snapshots, err);
+    if (rv != 0) {
+        vxc_free(s);
+        return rv;
+    }
+    *supply = s;
+    return 0;
+}
+
+void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, struct vxc_fsm *fsm,
+                            struct vxc_store *store, struct vxc_log *log)
+{
+    for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+        remove_consumer(s, c, "the state was replaced");
+    }
+    if (s->held_index != UINT64_MAX) {
+        vxc_replica_hold_log(s->replica, UINT64_MAX);
+    }
+    vxc_snapshots_attach(s->snapshots, replica, fsm, store);
+    s->is_active = false;
+    s->held_index = UINT64_MAX;
+    s->replica = replica;
+    s->fsm = fsm;
+    s->store = store;
+    s->log = log;
+}
+
+void vxc_supply_free(struct vxc_supply *s)
+{
+    if (s != NULL) {
+        vxc_supply_set_replica(s, NULL, NULL, NULL, NULL);
+        vxc_snapshots_free(s->snapshots);
+        vxc_buffer_free(&s->piece);
+        vxc_free(s);
+    }
+}

@@ -1,0 +1,71 @@
+/* Sends snapshots to peers: a member that needs compacted entries, a new one, or one whose state is
+ * corrupt.
+ *
+ *   on_image_wanted  The replica reports that a peer is too far behind. Its engine is offered the
+ *                    last commit, and the log after that is held.
+ *   peer_image_want  Starts a snapshot for that peer, or continues the one that it has in part.
+ *                    The response is peer_image, or peer_image_bytes with VXC_EBUSY until then.
+ *   peer_image_read  Answered in order, with at most VXC_PEER_IMAGE_TURN_BYTES per turn, so that
+ *                    heartbeats pass between.
+ *
+ * The snapshots come from a separate instance of jobs.h, so peers and clients do not wait for
+ * each other. They are paced (throttle.h), unless redundancy is lacking or a transfer is at risk.
+ *
+ * The log is held until the peer has replayed nearly all of it, or has made no progress for
+ * VXC_SNAPSHOT_IDLE_MS. A transfer is abandoned when that log exceeds VXC_LOG_HELD_BYTES_MAX or the
+ * retention limit, whichever is larger.
+ *
+ * A remote standby must not burden the primary. Its transfer is abandoned when the primary is low
+ * on disk space, or when the held log exceeds the retention limit, if there is one. Each further
+ * attempt waits twice as long.
+ *
+ * Loop thread only. */
+#ifndef VXC_CLUSTER_SNAPSHOT_SENDER_H
+#define VXC_CLUSTER_SNAPSHOT_SENDER_H
+
+#include "cluster/snapshot/jobs.h"
+#include "consensus/replica/replica.h"
+#include "fsm/fsm.h"
+#include "wire/message.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct vxc_supply;
+
+struct vxc_supply_options {
+    const char *folder; /* DATA/outgoing; copied */
+    const struct vxc_clock *clock;
+    const struct vxc_logger *logger;
+    uint64_t node_id;
+    uint64_t retention_bytes; /* --log-retention */
+    void *data;
+    /* VXC_ECLOSED: no connection; VXC_EBUSY: it is full. */
+    int (*send)(void *data, uint64_t peer, const struct vxc_message *message);
+    /* Whether send() would return VXC_EBUSY. The owner runs a turn when that ends. May be NULL. */
+    bool (*is_full)(void *data, uint64_t peer);
+};
+
+/* Removes the folder. VXC_ENOMEM. */
+int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_supply **supply,
+                      struct vxc_error *err);
+/* Before the store is closed. NULL is fine. */
+void vxc_supply_free(struct vxc_supply *supply);
+
+/* What is supplied from; all NULL while there is no state, and then there is no image. Waits for
+ * the thread of one that is being made. All borrowed. */
+void vxc_supply_set_replica(struct vxc_supply *supply, struct vxc_replica *replica,
+                            struct vxc_fsm *fsm, struct vxc_store *store, struct vxc_log *log);
+
+/* The replica's hook. */
+void vxc_supply_on_wanted(struct vxc_supply *supply, uint64_t peer);
+/* Messages 321 and 322 of a peer; others are ignored. */
+void vxc_supply_on_message(struct vxc_supply *supply, uint64_t peer,
+                           const struct vxc_message *message);
+/* Part of each turn; returns ms until it wants the next. */
+uint64_t vxc_supply_turn(struct vxc_supply *supply);
+
+/* Where the newest snapshot for a peer ends; 0 = there is none. */
+uint64_t vxc_supply_index(const struct vxc_supply *supply);
+
+#endif

@@ -1,0 +1,82 @@
+/* Limits what a snapshot costs the node's clients.
+ *
+ * A low priority does not keep a snapshot from delaying clients: its thread finishes each time
+ * slice, and it also occupies the disk, the network and the event loop. So that thread pauses in
+ * proportion to the load, down to working a quarter of the time, and a member receives the snapshot
+ * at a fixed rate. While requests mostly wait for the disk, the thread also gets only a fifth of
+ * the reads.
+ *
+ * LMDB cannot reuse pages while a snapshot is written. The rest is therefore written at full speed
+ * once the state file has grown by half of the state, or by twice the state if the thread shares
+ * the reads. The Raft log is held until the member has the snapshot, so all pacing ends when it
+ * reaches twice the state. Each limit is at most a quarter of the free disk space.
+ *
+ * Past the limit on growth, the writer also stops waiting for a slow reader, if the rest of the
+ * snapshot fits on the disk. A snapshot whose reader would fill the disk is aborted. */
+#ifndef VXC_CLUSTER_SNAPSHOT_THROTTLE_H
+#define VXC_CLUSTER_SNAPSHOT_THROTTLE_H
+
+#include "storage/state/store/store.h"
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    VXC_PACE_LOOK_MS = 100,
+    VXC_PACE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
+    VXC_PACE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
+    VXC_PACE_STALLS_PER_READ = 4,     /* of the event loop, for each disk read of the thread */
+    VXC_PACE_SEND_BYTES_PER_MS = 32 * 1024, /* to each member: a quarter of a 1 Gbit/s link */
+    VXC_PACE_SEND_MS = 2,                   /* between two pieces */
+};
+
+/* Totals of the event loop; see vxc_fsm_work() and fsm/prefetch.h. */
+struct vxc_pace_load {
+    uint64_t work, stalls, stalled_us;
+};
+
+struct vxc_pace {
+    bool ended, is_written;
+    bool is_overgrown; /* the state file has grown by more than growth_bytes_max */
+    uint64_t looked_ms;
+    struct vxc_pace_load load;
+    uint64_t first_file_bytes; /* 0 = not looked yet */
+    uint64_t growth_bytes_max, log_bytes_max;
+    atomic_bool pauses, shares_reads;
+    _Atomic uint64_t stalls;
+    _Atomic uint64_t work_per_s; /* at most VXC_PACE_FULL_WORK_PER_S */
+    /* Only the snapshot's thread uses these. */
+    uint64_t cpu_ns, faults; /* at its last pause */
+    uint64_t used_stalls;    /* that have earned it its reads so far */
+};
+
+/* Loop thread. `log_bytes` is the held log. */
+void vxc_pace_init(struct vxc_pace *pace);
+bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
+void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
+                   const struct vxc_store_stats *store, uint64_t log_bytes,
+                   uint64_t disk_free_bytes);
+/* The file is complete, so the snapshot no longer makes the state file grow. */
+void vxc_pace_note_written(struct vxc_pace *pace);
+/* The rest of the snapshot runs at full speed. */
+void vxc_pace_end(struct vxc_pace *pace);
+
+/* The disk space of a streamed snapshot whose reader is behind. */
+struct vxc_pace_cost {
+    uint64_t pinned_bytes; /* in free pages that its commit keeps from being reused */
+    uint64_t spilled_bytes;
+    uint64_t remaining_bytes; /* of the snapshot; an estimate */
+    uint64_t headroom_bytes;  /* that writes can still use */
+    uint64_t reserve_bytes;   /* that deletes can use after that */
+};
+
+enum vxc_pace_verdict { VXC_PACE_WAIT, VXC_PACE_SPILL, VXC_PACE_ABORT };
+
+enum vxc_pace_verdict vxc_pace_judge_reader(const struct vxc_pace *pace,
+                                            const struct vxc_pace_cost *cost);
+
+/* The snapshot's thread, after each chunk. */
+void vxc_pace_pause(struct vxc_pace *pace);
+
+#endif

@@ -1,0 +1,232 @@
+#include "consensus/policy/placement.h"
+
+#include "base/minmax.h"
+
+#include <assert.h>
+#include <string.h>
+
+static_assert((int)VXC_INTENDED_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX, "one for each member");
+
+/* In this site, or in all for NULL. */
+static uint32_t count_voters(const struct vxc_placement *p, const char *site)
+{
+    uint32_t count = 0;
+
+    for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
+        count += m->is_voter && (site == NULL || strcmp(m->site, site) == 0);
+    }
+    return count;
+}
+
+static const struct vxc_placed_member *find_member(const struct vxc_placement *p, uint64_t id)
+{
+    for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
+        if (m->id == id) {
+            return m;
+        }
+    }
+    return NULL;
+}
+
+/* 0: no reachable voter has --expect. *agree: all that have it have the same. */
+static uint32_t expected_voters(const struct vxc_placement *p, bool *agree)
+{
+    uint32_t expect = 0;
+
+    *agree = true;
+    for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
+        if (m->is_voter && m->is_up && m->expect != 0 && m->expect <= VXC_INTENDED_MAX) {
+            *agree = *agree && (expect == 0 || expect == m->expect);
+            expect = m->expect;
+        }
+    }
+    return expect;
+}
+
+static bool is_demoted(const struct vxc_intended *t, uint64_t id)
+{
+    for (uint32_t i = 0; i < t->demoted_count; i++) {
+        if (t->demoted[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void drop_site(struct vxc_intended *t, uint32_t at)
+{
+    t->site_count--;
+    memmove(&t->sites[at], &t->sites[at + 1], (t->site_count - at) * sizeof t->sites[0]);
+}
+
+/* ---- following the members ---- */
+
+static void forget_promoted(const struct vxc_placement *p, struct vxc_intended *t)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < t->demoted_count; i++) {
+        const struct vxc_placed_member *m = find_member(p, t->demoted[i]);
+
+        if (m != NULL && !m->is_voter) {
+            t->demoted[kept++] = t->demoted[i];
+        }
+    }
+    t->demoted_count = kept;
+}
+
+static bool has_voter_in_voting_site(const struct vxc_placement *p, const struct vxc_intended *t)
+{
+    for (uint32_t i = 0; i < t->site_count; i++) {
+        if (count_voters(p, t->sites[i].name) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes the record count every voter, and then adds as many of its earlier vacancies as fit. */
+static void place_voters(const struct vxc_placement *p, struct vxc_intended *t)
+{
+    const struct vxc_intended before = *t;
+    const uint32_t voters = count_voters(p, NULL);
+    uint32_t vacancies = t->voters > voters ? t->voters - voters : 0;
+    const bool keeps_sites = vacancies > 0 && has_voter_in_voting_site(p, t);
+
+    t->site_count = 0;
+    for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
+        if (m->is_voter && m->site[0] != '\0') {
+            vxc_intended_add_voter(t, m->site);
+        }
+    }
+    for (uint32_t i = 0; keeps_sites && i < before.site_count; i++) {
+        const struct vxc_voting_site *site = &before.sites[i];
+        const uint32_t at = vxc_intended_find_site(t, site->name);
+
+        if (at == VXC_INTENDED_MAX) {
+            continue;
+        }
+        if (at == t->site_count) {
+            t->sites[t->site_count] = *site;
+            t->sites[t->site_count++].voters = 0;
+        }
+        for (; vacancies > 0 && t->sites[at].voters < site->voters; vacancies--) {
+            t->sites[at].voters++;
+        }
+    }
+}
+
+void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended *t)
+{
+    const uint32_t voters = count_voters(p, NULL);
+    const uint32_t in_target = t->target[0] == '\0' ? 0 : count_voters(p, t->target);
+    bool agree;
+    const uint32_t expect = expected_voters(p, &agree);
+
+    if (t->voters == 0 && t->site_count > 0 && p->count == 1 && expect == 0) {
+        return; /* a restored node that runs alone, perhaps only until it gets its usual options */
+    }
+    if (expect != 0 && agree) {
+        t->voters = expect;
+    }
+    if (in_target > 0 && in_target < voters) {
+        return; /* the voters of an incomplete switchover say nothing about the intent */
+    }
+    if (in_target > 0) {
+        t->site_count = 0;
+    }
+    t->target[0] = '\0';
+    if (expect == 0 || t->voters == 0) {
+        t->voters = (uint32_t)vxc_max_u64(t->voters, voters);
+    }
+    forget_promoted(p, t);
+    place_voters(p, t);
+}
+
+/* ---- an operator's change ---- */
+
+static void demote(const struct vxc_placement *p, const struct vxc_placed_member *m,
+                   struct vxc_intended *t)
+{
+    const uint32_t at = vxc_intended_find_site(t, m->site);
+    const uint32_t remaining = count_voters(p, m->site) - m->is_voter;
+
+    forget_promoted(p, t);
+    if (!is_demoted(t, m->id)) {
+        t->demoted[t->demoted_count++] = (uint32_t)m->id;
+    }
+    if (m->is_voter && at < t->site_count) {
+        t->sites[at].voters = remaining;
+        if (remaining == 0) {
+            drop_site(t, at);
+        }
+    }
+}
+
+void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_change change,
+                          uint64_t id, const char *target, struct vxc_intended *t)
+{
+    const struct vxc_placed_member *m = find_member(p, id);
+    const uint32_t others = count_voters(p, NULL) - 1;
+    bool agree;
+
+    if (target[0] != '\0') {
+        vxc_site_copy(t->target, vxc_slice_of_string(target));
+        return;
+    }
+    if (m == NULL) {
+        return;
+    }
+    if (change == VXC_MEMBER_DEMOTE) {
+        demote(p, m, t);
+    }
+    /* A change against the direction of an incomplete switchover abandons it. */
+    if (strcmp(m->site, t->target) == 0 ? change == VXC_MEMBER_DEMOTE
+                                        : change == VXC_MEMBER_PROMOTE) {
+        t->target[0] = '\0';
+    }
+    if (m->is_voter && t->target[0] == '\0' && expected_voters(p, &agree) == 0 &&
+        (change == VXC_MEMBER_DEMOTE || others % 2 == 1)) {
+        t->voters = others;
+    }
+}
+
+/* ---- vacancies ---- */
+
+/* Whether a voting site with fewer voters than this has a standby that discovery can promote. */
+static bool has_better_standby(const struct vxc_placement *p, const struct vxc_intended *t,
+                               uint32_t voters)
+{
+    for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
+        if (!m->is_voter && m->is_up && m->expect != 0 && !is_demoted(t, m->id) &&
+            vxc_intended_find_site(t, m->site) < t->site_count &&
+            count_voters(p, m->site) < voters) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_intended *t,
+                               uint64_t id)
+{
+    const struct vxc_placed_member *m = find_member(p, id);
+    uint32_t taken = count_voters(p, "");
+    uint32_t at;
+
+    if (m == NULL || m->is_voter || is_demoted(t, id) || count_voters(p, NULL) >= t->voters) {
+        return false;
+    }
+    if (t->target[0] != '\0') {
+        return strcmp(m->site, t->target) == 0;
+    }
+    at = vxc_intended_find_site(t, m->site);
+    if (at == t->site_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < t->site_count; i++) {
+        taken += t->sites[i].voters;
+    }
+    return count_voters(p, m->site) < t->sites[at].voters ||
+           (taken < t->voters && !has_better_standby(p, t, t->sites[at].voters));
+}

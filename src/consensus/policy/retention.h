@@ -1,0 +1,30 @@
+/* Log retention: the segments that stay below the log's base, although the state covers them.
+ *
+ * The log is kept from the oldest entry that one of these needs:
+ *
+ *   - a remote standby;
+ *   - another member, while its missing entries are smaller than the state;
+ *   - a recovery from the last backup.
+ *
+ * It takes at most retention_bytes of the options and half of the unused disk space, and the oldest
+ * segments are dropped first. Admission counts it as free space. */
+#ifndef VXC_CONSENSUS_POLICY_RETENTION_H
+#define VXC_CONSENSUS_POLICY_RETENTION_H
+
+#include <stdint.h>
+
+struct vxc_replica;
+
+/* For a replica with has_backups, which keeps all it can until the first call. `index` is the last
+ * entry in the newest backup; 0 = none. Retention leaves `space_bytes` of the disk free for the
+ * next one. */
+void vxc_replica_set_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes);
+
+/* Bytes of retained log, without the trailing segment that is always kept. */
+uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);
+/* The part of them that remote standbys need. */
+uint64_t vxc_replica_remote_retained_bytes(const struct vxc_replica *replica);
+/* Bytes of the disk that the log releases when they are needed: retained and dropped segments. */
+uint64_t vxc_replica_reclaimable_log_bytes(const struct vxc_replica *replica);
+
+#endif

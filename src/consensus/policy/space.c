@@ -1,0 +1,210 @@
+#include "consensus/policy/space.h"
+
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+
+enum {
+    /* The segment that awaits a commit, the current one and the spare. */
+    LOG_SEGMENTS = 3,
+    /* Pages may be half empty. */
+    ROW_FACTOR = 2,
+    /* The same, and an entry may add rows of expiry and of events. */
+    ENTRY_FACTOR = 3,
+    /* The pages that a commit frees are reusable two commits later, and the size of a commit is
+     * checked between entries only. */
+    COMMIT_DIVISOR = 8,
+    /* The part of the reserve that a backlog may occupy. Without it, commits would become ever
+     * smaller as the disk fills. */
+    OVERDRAFT_DIVISOR = 4,
+    /* A session value may take this part of the end of the file, so large ones stop first. */
+    SESSION_VALUE_DIVISOR = 64,
+    /* The part of the unused space that dropped segments may keep from other programs. */
+    RECYCLE_DIVISOR = 8,
+};
+
+static uint64_t minus(uint64_t a, uint64_t b)
+{
+    return a - vxc_min_u64(a, b);
+}
+
+/* Space on the file system that the state file must leave free. */
+static uint64_t claimed(const struct vxc_space *space, uint64_t margin)
+{
+    return minus(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES + margin;
+}
+
+static uint64_t extension_on_disk(const struct vxc_space *space, uint64_t margin)
+{
+    return space->state.preallocated + minus(space->state.disk_free, claimed(space, margin));
+}
+
+/* Space by which the state file can grow, with `margin` left on the file system. The map is small
+ * only where address space is: under `ulimit -v`, under gVisor and in the portable node. */
+static uint64_t extension(const struct vxc_space *space, uint64_t margin)
+{
+    return space->state.map_free == 0
+               ? extension_on_disk(space, margin)
+               : vxc_min_u64(extension_on_disk(space, margin), space->state.map_free);
+}
+
+/* A primary stops this much earlier than a follower. */
+static uint64_t primary_margin(const struct vxc_space *space)
+{
+    return space->segment / 2;
+}
+
+static uint64_t available(const struct vxc_space *space, uint64_t margin)
+{
+    return space->state.reusable + extension(space, margin);
+}
+
+/* New pages for the backlog, without the copies of changed ones. */
+static uint64_t growth_of(const struct vxc_space_backlog *backlog)
+{
+    return ROW_FACTOR * backlog->row_bytes + ENTRY_FACTOR * backlog->entry_bytes;
+}
+
+/* A value beyond half a page needs consecutive pages, which scattered free ones do not provide. */
+static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pending,
+                      uint64_t size)
+{
+    const uint64_t consecutive = vxc_max_u64(extension(space, 0) + extra, space->state.contiguous);
+
+    return size <= space->state.page_size / 2 ||
+           consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR;
+}
+
+/* Whether `size` bytes fit beside `pending` more. */
+static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
+{
+    return available(space, primary_margin(space)) + extra >=
+               space->state.reserve + pending + size &&
+           has_pages(space, extra, pending, size);
+}
+
+/* Only the preallocated part of the reserve is left once another program has filled the disk.
+ * Commits may have turned most of it into scattered free pages. Their copies then reuse those, so
+ * the end of the file needs no margin for them. */
+static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
+{
+    const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
+    const uint64_t every_page = space->state.live + pending + size + VXC_DISK_HYSTERESIS_BYTES;
+    const uint64_t for_deletes = vxc_min_u64(reserve - reserve / OVERDRAFT_DIVISOR, every_page);
+
+    return available(space, 0) >= for_deletes + pending + size &&
+           (has_pages(space, 0, pending, size) ||
+            extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
+}
+
+/* A full disk gains nothing from less, and still needs its backups. */
+uint64_t vxc_space_pinned(const struct vxc_space *space)
+{
+    return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;
+}
+
+enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
+                                       const struct vxc_space_backlog *backlog, uint64_t size)
+{
+    const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
+    const uint64_t pending =
+        minus(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
+    const uint64_t log_excess =
+        space->log_dropped +
+        (space->log_can_shrink ? minus(space->log, LOG_SEGMENTS * space->segment) : 0);
+
+    if (fits(space, 0, pending, size) && fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
+        return VXC_SPACE_FITS;
+    }
+    if (fits(space, space->log_is_held ? space->log_dropped : log_excess, VXC_DISK_HYSTERESIS_BYTES,
+             size)) {
+        return VXC_SPACE_WAIT;
+    }
+    return fits(space, log_excess + vxc_space_pinned(space), VXC_DISK_HYSTERESIS_BYTES, size) &&
+                   !VXC_PLANTED(space_snapshot_rejects_writes)
+               ? VXC_SPACE_HELD
+               : VXC_SPACE_FULL;
+}
+
+enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+                                               const struct vxc_space_backlog *backlog,
+                                               uint64_t size)
+{
+    /* The hysteresis keeps a nearly exhausted allowance from forcing a commit for every write. */
+    if (!session_fits(space, VXC_DISK_HYSTERESIS_BYTES, size)) {
+        return VXC_SPACE_FULL;
+    }
+    return session_fits(space, growth_of(backlog), size) ? VXC_SPACE_FITS : VXC_SPACE_WAIT;
+}
+
+bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
+                          uint64_t size)
+{
+    const uint64_t reserve = space->state.reserve - space->state.reserve / OVERDRAFT_DIVISOR;
+
+    return available(space, 0) >= reserve + backlog->row_bytes + backlog->entry_bytes + size;
+}
+
+uint64_t vxc_space_state_bytes(const struct vxc_space *space,
+                               const struct vxc_space_backlog *backlog)
+{
+    return space->state.live + growth_of(backlog);
+}
+
+uint64_t vxc_space_headroom(const struct vxc_space *space)
+{
+    return minus(available(space, primary_margin(space)),
+                 space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
+}
+
+uint64_t vxc_space_shortfall(const struct vxc_space *space)
+{
+    return minus(claimed(space, primary_margin(space)) + space->state.reserve +
+                     VXC_DISK_HYSTERESIS_BYTES,
+                 space->state.disk_free + space->state.preallocated + space->state.reusable);
+}
+
+bool vxc_space_is_limited_by_map(const struct vxc_space *space)
+{
+    const uint64_t margin = primary_margin(space);
+
+    return extension(space, margin) < extension_on_disk(space, margin);
+}
+
+uint64_t vxc_space_claimed(const struct vxc_space *space)
+{
+    return space->log_is_one_file ? 0 : claimed(space, primary_margin(space));
+}
+
+uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
+{
+    return vxc_max_u64(available(space, 0), space->state.reserve) / COMMIT_DIVISOR;
+}
+
+/* The headroom includes free pages of the state file, which the log cannot use. */
+static uint64_t log_headroom(const struct vxc_space *space)
+{
+    return vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
+}
+
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted)
+{
+    const uint64_t unused = log_headroom(space);
+
+    return minus(unused + space->log_dropped + trailing,
+                 2 * LOG_SEGMENTS * space->segment + wanted) /
+           2;
+}
+
+uint64_t vxc_space_recycle_max(const struct vxc_space *space)
+{
+    return vxc_min_u64(log_headroom(space) / RECYCLE_DIVISOR, VXC_LOG_RECYCLE_BYTES_MAX);
+}
+
+bool vxc_space_is_tight(const struct vxc_space *space)
+{
+    const uint64_t usual = LOG_SEGMENTS * space->segment;
+
+    /* A long log may have taken the space that a large value needs at the end of the state file. */
+    return (space->log > usual ? log_headroom(space) : vxc_space_headroom(space)) < usual;
+}

@@ -1,0 +1,91 @@
+/* Disk space policy: what a node admits so that deletes, commits and restarts always succeed.
+ *
+ * The space available to the state is the sum of the reusable pages in its file, the blocks
+ * preallocated behind it, and the free space of the file system minus what the log may still claim.
+ * A write that grows the state is admitted only if the reserve remains afterwards. The reserve is
+ * for the pages that deletes copy. Commits become smaller as space runs out, so that one always
+ * fits into it.
+ *
+ * Pure functions of a measurement; replica/space.c takes the measurements. */
+#ifndef VXC_CONSENSUS_POLICY_SPACE_H
+#define VXC_CONSENSUS_POLICY_SPACE_H
+
+#include "storage/state/store/store.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bytes. */
+struct vxc_space {
+    struct vxc_store_space state;
+    uint64_t segment;     /* size of a log segment, once the log has grown */
+    uint64_t log;         /* all segments, the spare included */
+    uint64_t log_dropped; /* other segments, whose space becomes free when it is needed */
+    bool log_can_shrink;  /* the next commit and sync will drop segments */
+    bool log_is_held;     /* but only if a snapshot transfer is abandoned */
+    bool log_is_one_file; /* there was no space for its second segment */
+};
+
+/* What is admitted but not yet in the state file. */
+struct vxc_space_backlog {
+    uint64_t rows;        /* applied */
+    uint64_t row_bytes;   /* of those rows */
+    uint64_t entry_bytes; /* not yet applied */
+};
+
+enum vxc_space_verdict {
+    VXC_SPACE_FITS,
+    VXC_SPACE_WAIT, /* it may fit once the backlog is committed */
+    VXC_SPACE_HELD, /* it may fit once the snapshots in progress release their pages and log */
+    VXC_SPACE_FULL,
+};
+
+/* For a write that adds `size` bytes to the state. */
+enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
+                                       const struct vxc_space_backlog *backlog, uint64_t size);
+
+/* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
+uint64_t vxc_space_pinned(const struct vxc_space *space);
+
+/* vxc_space_judge() for session state, which may use a quarter of the preallocated reserve, and
+ * whatever else the deletes of a small state cannot need. */
+enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+                                               const struct vxc_space_backlog *backlog,
+                                               uint64_t size);
+
+/* Whether a follower can store `size` more bytes of entries that grow the state. It goes further
+ * than a primary would, so that it accepts what a primary with an equal disk has admitted. */
+bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
+                          uint64_t size);
+
+/* Bytes of the state once the backlog is committed, at most. */
+uint64_t vxc_space_state_bytes(const struct vxc_space *space,
+                               const struct vxc_space_backlog *backlog);
+
+/* Bytes by which the state can grow before writes are refused. */
+uint64_t vxc_space_headroom(const struct vxc_space *space);
+
+/* Bytes that must be deleted until there is headroom, even if a compaction returns them to the
+ * file system, where the log has the first claim. */
+uint64_t vxc_space_shortfall(const struct vxc_space *space);
+/* Whether LMDB's map, and not the disk, limits the growth of the state. */
+bool vxc_space_is_limited_by_map(const struct vxc_space *space);
+
+/* Free bytes of the file system that writes cannot use, for vxc_store_set_claimed(). 0 if the log
+ * lacks its second segment: it then needs what a compaction frees more than the state does. */
+uint64_t vxc_space_claimed(const struct vxc_space *space);
+
+/* Bytes of pages that one commit may write. */
+uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
+
+/* Bytes of trailing log that may be retained, when the log has `trailing` bytes of it now: half of
+ * the space that is left after the needs of the state, the rest of the log and `wanted` more. */
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted);
+
+/* Bytes of dropped segments that may wait to be recycled; 0 long before a write is refused. */
+uint64_t vxc_space_recycle_max(const struct vxc_space *space);
+
+/* So little is left that the log has to be kept as short as possible. */
+bool vxc_space_is_tight(const struct vxc_space *space);
+
+#endif

@@ -1,0 +1,45 @@
+#include "consensus/policy/write_class.h"
+
+#include <stdbool.h>
+
+/* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
+ * without it. The entry is removed when the node leaves or is failed over. */
+static const char vertx_ha_map[] = "__vertx.haInfo";
+
+static bool list_grows(struct vxc_slice list)
+{
+    struct vxc_command command;
+    struct vxc_slice item;
+    struct vxc_slice rest;
+    uint32_t count;
+
+    if (vxc_list_read_head(list, &count, &rest) != 0) {
+        return true;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (vxc_list_next(&rest, &item) != 0 || vxc_command_decode(item, &command) != 0 ||
+            !vxc_op_does(command.op, VXC_EFFECTS_DELETE | VXC_EFFECTS_READ)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
+{
+    switch (command->op) {
+    case VXC_OP_MAP_PUT:
+        return vxc_slice_equal(command->name, vxc_slice_of_string(vertx_ha_map)) ? VXC_WRITE_SESSION
+                                                                                 : VXC_WRITE_GROWTH;
+    case VXC_OP_NAMESPACE_ENSURE: /* without a name, it orders a session's resume in the log */
+        return command->name.size == 0 ? VXC_WRITE_HOUSEKEEPING : VXC_WRITE_GROWTH;
+    case VXC_OP_TRANSACTION:
+    case VXC_OP_STATE_SYNC:
+        return command->value.size + command->expect.size == 0 || list_grows(command->value) ||
+                       list_grows(command->expect)
+                   ? VXC_WRITE_GROWTH
+                   : VXC_WRITE_REMOVAL;
+    default:
+        return vxc_op_info(command->op)->write_class;
+    }
+}

@@ -1,0 +1,341 @@
+#include "consensus/replica/internal.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/prefetch.h"
+
+#include <inttypes.h>
+
+enum {
+    APPLY_BYTES_PER_TURN = 8 * 1024 * 1024, /* of entries: a long replay leaves turns to others */
+};
+
+static void on_fsm_result(void *data, uint32_t position, const struct vxc_result *result)
+{
+    struct vxc_replica *replica = data;
+
+    if (replica->applying_ours) {
+        struct vxc_proposal *proposal = vxc_proposals_answer(&replica->proposals, position);
+        if (proposal != NULL) {
+            replica->options.on_result(replica->options.data, proposal, result);
+        }
+    }
+}
+
+static void on_fsm_event(void *data, const struct vxc_event *event)
+{
+    struct vxc_replica *replica = data;
+
+    if (replica->options.on_event != NULL) {
+        replica->options.on_event(replica->options.data, event);
+    }
+}
+
+static void commit_each(void *data, uint32_t done)
+{
+    struct vxc_replica *replica = data;
+
+    (void)done; /* the state machine knows where it stands */
+    vxc_freeze_each(&replica->freeze);
+}
+
+/* Notes that the next entry is applied completely. */
+static void count_applied(struct vxc_replica *replica)
+{
+    struct vxc_error err = {0};
+    const uint64_t index = replica->applied_index + 1;
+
+    if (replica->applying_ours) {
+        vxc_proposals_done(&replica->proposals);
+        replica->applying_ours = false;
+    }
+    if (vxc_table_error(replica->options.table, &err) != 0) {
+        (void)vxc_error_prefix(&err, "entry %" PRIu64, index);
+        vxc_replica_end_unread(&err, "applying the Raft log");
+    }
+    replica->applied_within = 0;
+    replica->applied_index = index;
+}
+
+static void apply_command_entry(struct vxc_replica *replica, const struct vxc_log_entry *entry)
+{
+    const bool each = replica->options.apply_each || VXC_PLANTED(freeze_inside_entry);
+    struct vxc_error err = {0};
+
+    replica->applying_ours = vxc_proposals_take(&replica->proposals, entry->index, entry->term);
+    if (vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
+                      replica->applying_ours, replica->applied_within, each ? commit_each : NULL,
+                      replica, &err) != 0) {
+        vxc_replica_end_unread(&err, "applying the Raft log");
+    }
+}
+
+/* Whether the entry will change nothing but the cluster time. */
+static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
+{
+    struct vxc_entry_head head;
+    struct vxc_slice commands;
+
+    return entry->type == VXC_LOG_COMMAND &&
+           vxc_entry_read_head(entry->payload, &head, &commands) == 0 && head.count == 0 &&
+           !vxc_fsm_has_expired(replica->options.fsm) &&
+           vxc_max_u64(head.stamp_ms, vxc_fsm_stamp_ms(replica->options.fsm)) <
+               vxc_fsm_next_deadline_ms(replica->options.fsm) &&
+           entry->term == vxc_log_term(replica->options.log, entry->index - 1);
+}
+
+/* Applies the next entry, which may pause. Adds its size to *bytes. False if it cannot begin
+ * yet. */
+static bool apply_next(struct vxc_replica *replica, size_t *bytes)
+{
+    struct vxc_error err = {0};
+    struct vxc_buffer copy = {0};
+    struct vxc_log_entry entry;
+
+    if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
+        (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
+        vxc_replica_end_unread(&err, "reading the Raft log");
+    }
+    if (entry.type == VXC_LOG_COMMAND &&
+        !vxc_fsm_prefetch_entry(replica->options.fsm, entry.payload)) {
+        return false;
+    }
+    /* The next read from disk overwrites this one, and callbacks may read the log. */
+    if (entry.index <= replica->disk_only_index && !VXC_PLANTED(applied_without_copy)) {
+        vxc_need_memory(vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
+                        "an entry of the Raft log");
+        entry.payload = vxc_buffer_slice(&copy);
+    }
+    if (!is_mere_tick(replica, &entry)) {
+        replica->changed_index = entry.index;
+    }
+    switch (entry.type) {
+    case VXC_LOG_COMMAND:
+        apply_command_entry(replica, &entry);
+        break;
+    case VXC_LOG_CHANGE:
+        if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {
+            vxc_fatal("Raft log entry %" PRIu64 " is not a valid configuration", entry.index);
+        }
+        vxc_freeze_configure(&replica->freeze, entry.index, entry.payload);
+        vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry.index,
+                              entry.payload);
+        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
+        vxc_replica_changed(replica, &entry);
+        break;
+    default: /* a barrier only makes sure of what is before it */
+        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
+        break;
+    }
+    vxc_buffer_free(&copy);
+    *bytes += entry.payload.size + VXC_LOG_BLOCK_SIZE;
+    return true;
+}
+
+/* Between entries: starts the commit that is due by size. True while that has to wait. */
+static bool is_held_by_commit(struct vxc_replica *replica)
+{
+    vxc_freeze_by_size(&replica->freeze);
+    if (!vxc_freeze_holds_apply(&replica->freeze)) {
+        return false;
+    }
+    vxc_store_hurry(replica->options.store);
+    return true;
+}
+
+static uint64_t apply_limit(const struct vxc_replica *replica)
+{
+    uint64_t commit = vxc_engine_commit_index(replica->engine);
+    uint64_t durable = VXC_PLANTED(reply_before_flush)
+                           ? vxc_log_last_index(replica->options.log)
+                           : vxc_log_durable_index(replica->options.log);
+
+    if (vxc_engine_installing(replica->engine)) {
+        return 0; /* the log on disk is not the one that the commit index speaks of */
+    }
+    if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_freezing(replica->options.table)) {
+        return 0;
+    }
+    if (VXC_PLANTED(reply_before_majority) && replica->role == VXC_ENGINE_LEADER) {
+        return durable;
+    }
+    return commit < durable ? commit : durable;
+}
+
+/* If corruption of the last block cuts a tick from the log, a single node loses only that time.
+ * Other members would count on the entry. */
+static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
+{
+    vxc_freeze_ticked(&replica->freeze, time_ms);
+    if (replica->committed.count == 1) {
+        vxc_log_omit_marker(replica->options.log, replica->applied_index);
+    }
+}
+
+/* What follows each call of the state machine. False when the next entry cannot begin. */
+static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
+{
+    if (vxc_fsm_is_paused(replica->options.fsm)) {
+        return false;
+    }
+    count_applied(replica);
+    if (replica->changed_index == replica->applied_index) {
+        vxc_freeze_applied(&replica->freeze, time_ms);
+    } else {
+        note_tick(replica, time_ms);
+    }
+    if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
+        vxc_freeze_checkpoint(&replica->freeze);
+    }
+    if (replica->options.apply_each) {
+        vxc_freeze_each(&replica->freeze);
+        return true;
+    }
+    return !is_held_by_commit(replica);
+}
+
+/* Reads that waited for the entry must see the state before any later one. */
+static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
+{
+    struct vxc_error err = {0};
+
+    if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
+        vxc_replica_end_unread(&err, "applying the Raft log");
+    }
+    (void)after_apply(replica, time_ms); /* the turn has done its work in any case */
+    if (!vxc_fsm_is_paused(replica->options.fsm)) {
+        replica->options.on_reads(replica->options.data, 0, 0);
+    }
+}
+
+uint64_t vxc_replica_begun_index(const struct vxc_replica *replica)
+{
+    return replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
+}
+
+void vxc_replica_finish_entry(struct vxc_replica *replica)
+{
+    while (vxc_fsm_is_paused(replica->options.fsm)) {
+        continue_entry(replica, vxc_replica_now_ms(replica));
+    }
+}
+
+/* Entries wait for apply in memory within the budget for requests, and on disk beyond it. */
+static void release_log(struct vxc_replica *replica)
+{
+    struct vxc_log *log = replica->options.log;
+
+    vxc_log_release(log, vxc_replica_releasable_index(replica));
+    if (vxc_log_memory_bytes(log) > replica->options.budget->inflight) {
+        replica->disk_only_index =
+            vxc_max_u64(replica->disk_only_index, vxc_log_durable_index(log));
+        vxc_log_release(log, vxc_log_durable_index(log));
+    }
+}
+
+bool vxc_replica_advance(struct vxc_replica *replica)
+{
+    struct vxc_fsm *fsm = replica->options.fsm;
+    const uint64_t limit = apply_limit(replica);
+    const uint64_t work_end = vxc_fsm_work(fsm) + replica->options.apply_work;
+    uint64_t begun_ns;
+    size_t bytes = 0;
+
+    vxc_check(!replica->applying);
+    if (!vxc_fsm_is_paused(fsm) &&
+        (replica->applied_index >= limit || is_held_by_commit(replica))) {
+        release_log(replica);
+        return false;
+    }
+    replica->applying = true;
+    begun_ns = vxc_replica_now_ns(replica);
+    if (vxc_fsm_is_paused(fsm)) {
+        continue_entry(replica, begun_ns / 1000000);
+    } else {
+        while (apply_next(replica, &bytes) && after_apply(replica, begun_ns / 1000000) &&
+               replica->applied_index < limit && bytes < APPLY_BYTES_PER_TURN &&
+               vxc_fsm_work(fsm) < work_end) {
+        }
+    }
+    release_log(replica);
+    replica->applying = false;
+    vxc_latency_add(&replica->applies, (vxc_replica_now_ns(replica) - begun_ns) / 1000);
+    return vxc_fsm_is_paused(fsm) || replica->applied_index < limit;
+}
+
+/* ---- checkpoints ---- */
+
+/* Voters that said this digest of the checkpoint that we have; we are one of them or not. */
+static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
+{
+    const struct vxc_freeze *freeze = &replica->freeze;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < replica->committed.count; i++) {
+        const uint64_t id = replica->committed.members[i].id;
+        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+        if (replica->committed.members[i].role != VXC_MEMBER_VOTER) {
+            continue;
+        }
+        if (id == replica->options.node_id) {
+            count += freeze->checkpoint_digest == digest;
+        } else if (peer != NULL && peer->digest_index == freeze->checkpoint_index) {
+            count += peer->digest == digest;
+        }
+    }
+    return count;
+}
+
+static void on_difference(struct vxc_replica *replica, const struct vxc_replica_peer *peer)
+{
+    const struct vxc_freeze *freeze = &replica->freeze;
+
+    vxc_logger_event(replica->options.logger, VXC_LOGGED_DIVERGENCE,
+                     "index=%" PRIu64 " digest=%016" PRIx64 " member=%" PRIu64
+                     " its_digest=%016" PRIx64 "; one of the two states is corrupt",
+                     freeze->checkpoint_index, freeze->checkpoint_digest, peer->id, peer->digest);
+    if (agree(replica, peer->digest) > vxc_configuration_voters(&replica->committed) / 2 &&
+        replica->options.on_damaged != NULL) {
+        replica->options.on_damaged(replica->options.data, freeze->checkpoint_index,
+                                    freeze->checkpoint_digest, peer->digest);
+    }
+}
+
+void vxc_replica_compare_digests(struct vxc_replica *replica)
+{
+    const struct vxc_freeze *freeze = &replica->freeze;
+    struct vxc_peer_message message = {
+        .type = VXC_PEER_DIGEST,
+        .digest = {.index = freeze->checkpoint_index, .digest = freeze->checkpoint_digest},
+    };
+
+    if (freeze->checkpoint_index == 0) {
+        return;
+    }
+    if (replica->checkpoint_told != freeze->checkpoint_index) {
+        replica->checkpoint_told = freeze->checkpoint_index;
+        vxc_replica_push_all(replica, &message);
+    }
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        struct vxc_replica_peer *peer = replica->peers[i];
+
+        if (peer->digest_index == freeze->checkpoint_index && !peer->digest_seen) {
+            peer->digest_seen = true;
+            if (peer->digest != freeze->checkpoint_digest) {
+                on_difference(replica, peer);
+            }
+        }
+    }
+}
+
+void vxc_replica_hook_fsm(struct vxc_replica *replica)
+{
+    struct vxc_fsm_hooks hooks = {
+        .data = replica, .on_result = on_fsm_result, .on_event = on_fsm_event};
+
+    vxc_fsm_set_hooks(replica->options.fsm, &hooks);
+    vxc_fsm_limit_work(replica->options.fsm, replica->options.apply_work);
+}

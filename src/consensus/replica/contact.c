@@ -1,0 +1,99 @@
+/* Contact between the primary and its followers that waits for no data.
+ *
+ * The engine responds to entries only when they are durable, and its heartbeats queue behind them.
+ * A follower therefore counts the bytes of an incomplete message as a heartbeat, and responds to
+ * whatever arrives with its report, which the primary counts as a response. Overdue probes take a
+ * second path that carries no entries. */
+#include "consensus/replica/internal.h"
+
+#include "base/planted.h"
+
+static void send_report(struct vxc_replica *replica)
+{
+    struct vxc_replica_contact *contact = &replica->contact;
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+    struct vxc_peer_message message;
+
+    if (contact->term == replica->term &&
+        now_ms - contact->reported_ms < replica->options.heartbeat_ms / 2) {
+        return;
+    }
+    message =
+        (struct vxc_peer_message){.type = VXC_PEER_REPORT, .report = vxc_replica_report(replica)};
+    message.report.is_padded = now_ms - contact->padded_ms >= VXC_PEER_PADDING_MS;
+    contact->padded_ms = message.report.is_padded ? now_ms : contact->padded_ms;
+    contact->reported_ms = now_ms;
+    contact->term = replica->term;
+    vxc_replica_push(replica, replica->leader, message);
+}
+
+static bool follows(const struct vxc_replica *replica, uint64_t id)
+{
+    return !replica->restart_engine && !replica->stopping && id == replica->leader &&
+           id == vxc_engine_leader(replica->engine);
+}
+
+void vxc_replica_on_append(struct vxc_replica *replica, uint64_t id)
+{
+    if (follows(replica, id) && vxc_engine_is_voter(replica->engine)) {
+        send_report(replica);
+    }
+}
+
+void vxc_replica_receive_part(struct vxc_replica *replica, uint64_t id)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+    if (peer == NULL || !follows(replica, id) || VXC_PLANTED(limited_bytes_are_no_contact)) {
+        return;
+    }
+    peer->heard_ms = vxc_replica_now_ms(replica);
+    vxc_engine_wait_anew(replica->engine, peer->heard_ms);
+    send_report(replica);
+}
+
+void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                           const struct vxc_peer_report *report)
+{
+    if (replica->role != VXC_ENGINE_LEADER || report->term != replica->term) {
+        return;
+    }
+    peer->report = *report;
+    if (peer->report.impairment == VXC_IMPAIRED_LOG) {
+        peer->slow_log_ms = vxc_replica_now_ms(replica);
+    }
+    if (!VXC_PLANTED(report_is_no_contact)) {
+        vxc_engine_note_contact(replica->engine, vxc_replica_now_ms(replica), peer->id);
+    }
+}
+
+bool vxc_replica_next_urgent(struct vxc_replica *replica, uint64_t id,
+                             struct vxc_peer_message *message)
+{
+    const struct vxc_replica_handover *handover = &replica->handover;
+    const bool is_heir = handover->heir == id && replica->role != VXC_ENGINE_LEADER;
+    const uint64_t interval_ms = replica->options.heartbeat_ms / 2;
+    const uint64_t now_ms = replica->fitness.updated_ms;
+    struct vxc_replica_peer *peer;
+
+    if (!is_heir && (!vxc_read_index_is_overdue(&replica->reads, now_ms, interval_ms) ||
+                     VXC_PLANTED(probes_wait_for_entries))) {
+        return false;
+    }
+    peer = vxc_replica_peer(replica, id);
+    if (peer == NULL || now_ms - peer->urgent_ms <= interval_ms ||
+        (!is_heir && peer->probes_unanswered == 0)) {
+        return false;
+    }
+    peer->urgent_ms = now_ms;
+    *message = (struct vxc_peer_message){.type = VXC_PEER_PROBE, .peer = id};
+    if (is_heir) {
+        message->type = VXC_PEER_ENGINE;
+        message->engine = (struct vxc_engine_message){
+            .type = VXC_ENGINE_TIMEOUT_NOW, .peer = id, .term = handover->term};
+    } else {
+        message->probe.round = replica->reads.next - 1;
+        message->probe.term = replica->term;
+    }
+    return true;
+}

@@ -1,0 +1,159 @@
+/* A log or state file that hangs.
+ *
+ * Storing a term or a vote blocks the loop. While its log hangs or has no space for a vote, a node
+ * therefore drops the messages that would need one, and still redirects its clients. */
+#include "consensus/replica/internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+
+#include <inttypes.h>
+
+void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
+{
+    const uint64_t patience_ms =
+        (uint64_t)VXC_DISK_PATIENCE_TIMES * replica->options.election_timeout_ms;
+
+    vxc_disk_watch_init(&replica->disk, patience_ms > VXC_DISK_PATIENCE_MS_MIN
+                                            ? patience_ms
+                                            : VXC_DISK_PATIENCE_MS_MIN);
+    vxc_disk_watch_init(&replica->state_watch, vxc_max_u64(VXC_STATE_STALL_MS_MIN, patience_ms));
+}
+
+void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
+{
+    if (duration_ms >= vxc_replica_slow_ms(replica) && !VXC_PLANTED(fitness_ignores_slow_vote)) {
+        (void)vxc_episode_follow(&replica->fitness.slow_votes, true, vxc_replica_now_ms(replica), 0,
+                                 0);
+    }
+    if (duration_ms >= replica->disk.patience_ms) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
+                         "for_ms=%" PRIu64 "; this node was blocked while writing its vote to disk",
+                         duration_ms);
+    }
+}
+
+static void tell(const struct vxc_replica *replica, enum vxc_news news)
+{
+    if (news == VXC_NEWS_BEGINS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HANGS,
+                         "since_ms=%" PRIu64 " entry=%" PRIu64
+                         "; the entry is not on disk yet; until it is, this node does not vote, "
+                         "and gives up the primary role if other members are healthy",
+                         replica->disk.waiting_ms, replica->disk.durable_index + 1);
+    } else if (news == VXC_NEWS_ENDS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_ANSWERS, "after_ms=%" PRIu64,
+                         vxc_disk_watch_episode_ms(&replica->disk));
+    }
+}
+
+uint64_t vxc_replica_leader(const struct vxc_replica *replica)
+{
+    return replica->later_leader != 0 ? replica->later_leader : vxc_engine_leader(replica->engine);
+}
+
+void vxc_replica_step_down(struct vxc_replica *replica)
+{
+    vxc_engine_step_down(replica->engine, vxc_replica_now_ms(replica));
+    vxc_replica_observe(replica);
+}
+
+static void log_state_news(const struct vxc_replica *replica, enum vxc_news news)
+{
+    const int holder = news == VXC_NEWS_BEGINS ? vxc_store_lock_holder(replica->options.store) : 0;
+
+    if (holder != 0) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
+                         "since_ms=%" PRIu64 " committed_index=%" PRIu64
+                         " pid=%d; a commit is waiting for a process that holds state/lock.mdb; "
+                         "resume or stop that process",
+                         replica->state_watch.waiting_ms, replica->freeze.committed.index, holder);
+    } else if (news == VXC_NEWS_BEGINS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
+                         "since_ms=%" PRIu64 " committed_index=%" PRIu64
+                         "; a commit to the state file is making no progress; check the disk",
+                         replica->state_watch.waiting_ms, replica->freeze.committed.index);
+    } else if (news == VXC_NEWS_ENDS) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
+                         vxc_disk_watch_episode_ms(&replica->state_watch));
+    }
+}
+
+static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
+{
+    struct vxc_disk_watch *watch = &replica->state_watch;
+    struct vxc_disk_view view = {.now_ms = time_ms,
+                                 .is_waiting = vxc_freeze_awaits_disk(&replica->freeze)};
+
+    if (view.is_waiting) {
+        view.durable_index = vxc_store_progress(replica->options.store);
+    }
+    log_state_news(replica, vxc_disk_watch_look(watch, &view));
+    if (watch->waiting_ms >= VXC_STATE_WATCH_MS) {
+        vxc_store_watch(replica->options.store);
+    }
+}
+
+/* After giving up the role for a slow disk, a vote would wait behind the queued entries. */
+static bool is_log_stuck(const struct vxc_replica *replica)
+{
+    return replica->disk.hangs || replica->handover.draining_index != 0;
+}
+
+void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
+{
+    const struct vxc_log *log = replica->options.log;
+    const struct vxc_disk_view view = {
+        .now_ms = time_ms,
+        .durable_index = vxc_log_durable_index(log),
+        .commit_index = vxc_engine_commit_index(replica->engine),
+        /* what waits for room is not on its way */
+        .is_waiting = vxc_log_durable_index(log) < vxc_log_last_index(log) &&
+                      !vxc_replica_log_is_blocked(replica),
+    };
+    const bool was_stuck = is_log_stuck(replica);
+
+    tell(replica, vxc_disk_watch_look(&replica->disk, &view));
+    if (!view.is_waiting || view.durable_index >= replica->handover.draining_index) {
+        replica->handover.draining_index = 0;
+    }
+    if (was_stuck && !is_log_stuck(replica)) {
+        replica->later_leader = 0;
+        vxc_engine_wait_anew(replica->engine, time_ms); /* the primary is given time to be heard */
+    }
+    watch_state(replica, time_ms);
+}
+
+bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message)
+{
+    const uint64_t term = vxc_engine_term(replica->engine);
+
+    if (replica->state_watch.hangs && message->type == VXC_PEER_ENGINE &&
+        message->engine.type == VXC_ENGINE_TIMEOUT_NOW) {
+        return true; /* a primary before release 0.4.0 ignores the reports */
+    }
+    if (!is_log_stuck(replica) && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
+        return false;
+    }
+    if (message->type == VXC_PEER_PROBE) {
+        return message->probe.term > term; /* who cannot follow is not to be counted */
+    }
+    if (message->type != VXC_PEER_ENGINE) {
+        return false;
+    }
+    if (message->engine.type == VXC_ENGINE_VOTE) {
+        return true;
+    }
+    if (message->engine.term <= term) {
+        return false;
+    }
+    if (message->engine.type == VXC_ENGINE_APPEND || message->engine.type == VXC_ENGINE_IMAGE) {
+        replica->later_leader = message->peer; /* its term is stored when that is possible */
+    }
+    if (replica->role == VXC_ENGINE_LEADER) {
+        vxc_replica_step_down(replica);
+    } else {
+        vxc_replica_observe(replica);
+    }
+    return true;
+}

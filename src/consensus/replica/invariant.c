@@ -1,0 +1,254 @@
+/* What holds for a replica between any two calls into it.
+ *
+ *   first − 1 ≤ synced ≤ committed to LMDB ≤ applied ≤ commit index ≤ last
+ *                                            applied ≤ durable      ≤ last
+ *
+ * The engine agrees with the log and the vote, except from a failed write until its restart in the
+ * next turn, and while it waits for a snapshot. */
+#include "consensus/replica/internal.h"
+
+#include "base/check.h"
+
+/* ---- the state and the log ---- */
+
+static void check_write_behind(const struct vxc_replica *replica)
+{
+    const struct vxc_freeze *freeze = &replica->freeze;
+    const uint64_t first_index = vxc_log_first_index(replica->options.log);
+
+    /* After a power cut, the log must still have every entry that the state lacks. */
+    vxc_check(freeze->synced.index == 0 || first_index <= freeze->synced.index + 1);
+    vxc_check(first_index <= freeze->committed.index + 1);
+    vxc_check(freeze->syncing.index == 0 || freeze->synced.index < freeze->syncing.index);
+    vxc_check(freeze->syncing.index <= freeze->committed.index);
+    vxc_check(freeze->synced.index <= freeze->committed.index);
+    vxc_check(freeze->checkpoint_index <= freeze->committed.index);
+    vxc_check(freeze->committed.index == vxc_store_meta(replica->options.store)->applied_index);
+    vxc_check(freeze->committed.index <= replica->applied_index);
+    vxc_check(freeze->configuration_index <= replica->applied_index);
+
+    /* What is applied but not in LMDB is being committed, or a timer runs for it. */
+    vxc_check(freeze->committed.index == replica->applied_index || freeze->applied_ms != 0 ||
+              vxc_table_freezing(replica->options.table));
+}
+
+static void check_apply(const struct vxc_replica *replica)
+{
+    const struct vxc_fsm *fsm = replica->options.fsm;
+    const bool is_paused = vxc_fsm_is_paused(fsm);
+
+    vxc_check(!replica->applying);
+    vxc_check(replica->applied_index == vxc_fsm_applied_index(fsm));
+    vxc_check(replica->applied_index + is_paused <= vxc_log_durable_index(replica->options.log));
+    vxc_check(!replica->applying_ours || is_paused);
+    vxc_check(vxc_fsm_epoch(fsm) <= vxc_term_epoch(replica->vote.term));
+}
+
+/* ---- the engine ---- */
+
+static void check_engine(const struct vxc_replica *replica)
+{
+    const struct vxc_engine *engine = replica->engine;
+    const enum vxc_engine_role role = vxc_engine_role(engine);
+    const uint64_t commit_index = vxc_engine_commit_index(engine);
+
+    /* Term and vote are stored before the engine acts on them. */
+    vxc_check(vxc_engine_term(engine) == replica->vote.term);
+    vxc_check(vxc_engine_voted_for(engine) == replica->vote.voted_for);
+    vxc_check(role != VXC_ENGINE_LEADER || replica->vote.voted_for == replica->options.node_id);
+
+    /* A node that has promised an epoch would ask the voters of the previous one. */
+    vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_is_between_epochs(replica));
+
+    /* A primary that has been deposed must not go on serving reads. */
+    vxc_check(!replica->told || replica->role == role);
+    vxc_check(!replica->told || replica->term == replica->vote.term);
+
+    vxc_check(vxc_replica_begun_index(replica) <= commit_index);
+    if (vxc_engine_installing(engine)) {
+        vxc_check(role == VXC_ENGINE_FOLLOWER);
+        return;
+    }
+    vxc_check(vxc_engine_base_index(engine) <= vxc_replica_begun_index(replica));
+    vxc_check(commit_index <= vxc_engine_last_index(engine));
+    vxc_check(vxc_engine_last_index(engine) == vxc_log_last_index(replica->options.log));
+}
+
+/* Quorums are counted in the newest configuration of the log, also after a truncation (G11). */
+static void check_configuration(const struct vxc_replica *replica)
+{
+    const struct vxc_log *log = replica->options.log;
+    uint64_t index = vxc_log_last_index(log);
+    struct vxc_configuration newest;
+
+    while (index > replica->applied_index && vxc_log_type(log, index) != VXC_LOG_CHANGE) {
+        index--;
+    }
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        vxc_check(vxc_engine_match_index(replica->engine, newest.members[i].id) <=
+                  vxc_log_last_index(log));
+    }
+    if (index > replica->applied_index) {
+        vxc_check(index == vxc_engine_pending_configuration(replica->engine) ||
+                  index == vxc_engine_committed_configuration(replica->engine));
+        return;
+    }
+    vxc_check(newest.count == replica->committed.count);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        vxc_check(newest.members[i].id == replica->committed.members[i].id);
+        vxc_check(newest.members[i].role == replica->committed.members[i].role);
+    }
+}
+
+/* ---- roles ---- */
+
+/* Whatever waits for a primary has failed when it stepped down; nothing else would complete it. */
+static void check_follower(const struct vxc_replica *replica)
+{
+    vxc_check(!replica->ready);
+    vxc_check(replica->proposals.open_count == 0);
+    vxc_check(vxc_proposals_in_flight(&replica->proposals) == 0);
+    vxc_check(!vxc_read_index_is_busy(&replica->reads));
+    vxc_check(replica->change.proposal == NULL);
+    vxc_check(replica->change.roll_call == 0);
+    vxc_check(replica->change.index == 0);
+}
+
+static void check_primary(const struct vxc_replica *replica)
+{
+    const struct vxc_replica_change *change = &replica->change;
+
+    vxc_check(replica->time.primary_term == replica->term);
+    if (replica->ready) {
+        /* It has applied an entry of its own term, and with it all acknowledged writes. */
+        vxc_check(replica->noop_index != 0);
+        vxc_check(replica->noop_index <= replica->applied_index);
+        vxc_check(vxc_fsm_bootstrapped(replica->options.fsm));
+        vxc_check(vxc_fsm_stamp_ms(replica->options.fsm) <= replica->time.stamped_ms);
+    } else {
+        vxc_check(replica->proposals.open_count == 0);
+        vxc_check(!vxc_read_index_is_busy(&replica->reads));
+        vxc_check(change->proposal == NULL);
+    }
+    vxc_check(change->roll_call < replica->reads.next);
+    if (change->index != 0) {
+        vxc_check(change->roll_call == 0);
+        vxc_check(change->term == replica->term);
+        vxc_check(change->index > replica->applied_index);
+    }
+}
+
+/* Results are matched with proposals by position, so the queue must mirror the log. */
+static void check_proposals(const struct vxc_replica *replica)
+{
+    const struct vxc_proposals *proposals = &replica->proposals;
+    uint64_t index = replica->applied_index;
+    uint64_t commands = proposals->open_count;
+    uint64_t bytes = 0;
+
+    vxc_check(vxc_proposals_in_flight(proposals) <= VXC_PROPOSAL_ENTRIES_MAX);
+    for (uint64_t i = proposals->entries_head; i < proposals->entries_tail; i++) {
+        const uint64_t slot = i % VXC_PROPOSAL_ENTRIES_MAX;
+
+        vxc_check(proposals->entries[slot].index > index);
+        index = proposals->entries[slot].index;
+        vxc_check(proposals->entries[slot].term == replica->term);
+        vxc_check(replica->restart_engine ||
+                  vxc_log_term(replica->options.log, index) == replica->term);
+        commands += proposals->entries[slot].count;
+        bytes += proposals->entries[slot].bytes;
+    }
+    vxc_check(commands == proposals->waiting_tail - proposals->waiting_head);
+    vxc_check(bytes == proposals->submitted_bytes);
+}
+
+/* A response confirms all earlier rounds, and none that begins later. */
+static void check_reads(const struct vxc_read_index *reads)
+{
+    vxc_check(reads->count <= VXC_READ_ROUNDS_MAX);
+    for (uint32_t i = 0; i < reads->count; i++) {
+        vxc_check(reads->rounds[i].round < reads->next);
+        vxc_check(i == 0 || reads->rounds[i - 1].round < reads->rounds[i].round);
+        vxc_check(i == 0 || reads->rounds[i - 1].begun_ms <= reads->rounds[i].begun_ms);
+    }
+    for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
+        vxc_check(reads->answers[i].round < reads->next);
+    }
+}
+
+/* ---- other members ---- */
+
+static void check_peer(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
+{
+    const struct vxc_flow *flow = &peer->flow;
+    uint64_t bytes = 0;
+
+    vxc_check(peer->id != replica->options.node_id);
+    vxc_check(vxc_replica_peer(replica, peer->id) == peer);
+    vxc_check(peer->answered_round < replica->reads.next);
+    vxc_check(peer->outbox.count <= VXC_OUTBOX_MESSAGES_MAX);
+
+    /* Bytes that belong to no part would keep the window closed forever. */
+    vxc_check(flow->count <= VXC_FLOW_PARTS_MAX);
+    for (uint32_t i = 0; i < flow->count; i++) {
+        bytes += flow->parts[(flow->head + i) % VXC_FLOW_PARTS_MAX].bytes;
+    }
+    vxc_check(bytes == flow->bytes);
+}
+
+/* The times in a result are of one primary's clock. */
+static void check_lag(const struct vxc_replica *replica)
+{
+    vxc_check(replica->lag.term <= replica->vote.term);
+    vxc_check(replica->lag.count <= VXC_LAG_RESULTS_MAX);
+    for (uint32_t i = 0; i < replica->lag.count; i++) {
+        vxc_check(replica->lag.results[i].term == replica->lag.term);
+    }
+}
+
+static void scan(const struct vxc_replica *replica)
+{
+    const struct vxc_log *log = replica->options.log;
+    const struct vxc_log_base *committed = &replica->freeze.committed;
+    const uint64_t term = vxc_log_term(log, committed->index);
+
+    /* Startup rejects a state that is not a prefix of the log. A repaired state can end right
+     * before the trailing log, which does not know that entry's term. */
+    vxc_check(term == committed->term ||
+              (term == 0 && committed->index + 1 == vxc_log_first_index(log)));
+    if (!replica->restart_engine && !vxc_engine_installing(replica->engine)) {
+        check_configuration(replica);
+    }
+    check_proposals(replica);
+    check_reads(&replica->reads);
+    check_lag(replica);
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        check_peer(replica, replica->peers[i]);
+    }
+}
+
+void vxc_replica_invariant(const struct vxc_replica *replica)
+{
+    const struct vxc_log *log = replica->options.log;
+    const uint64_t step = replica->turns_total;
+
+    vxc_log_invariant(log, step);
+    vxc_table_invariant(replica->options.table, step);
+    vxc_sessions_invariant(replica->options.fsm, step);
+
+    check_write_behind(replica);
+    check_apply(replica);
+    vxc_check(vxc_replica_last_term(replica) <= replica->vote.term); /* or startup fails */
+    if (!replica->restart_engine) {
+        check_engine(replica);
+    }
+    if (replica->role == VXC_ENGINE_LEADER) {
+        check_primary(replica);
+    } else {
+        check_follower(replica);
+    }
+    if (vxc_scan_is_due(step, vxc_log_last_index(log) - replica->applied_index)) {
+        scan(replica);
+    }
+}

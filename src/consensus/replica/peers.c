@@ -1,0 +1,665 @@
+#include "consensus/replica/internal.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+
+/* ---- who they are ---- */
+
+struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uint64_t id)
+{
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        if (replica->peers[i]->id == id) {
+            return replica->peers[i];
+        }
+    }
+    return NULL;
+}
+
+static void free_peer(struct vxc_replica_peer *peer)
+{
+    vxc_buffer_free(&peer->image_offered);
+    vxc_free(peer);
+}
+
+/* Makes room by forgetting whoever is no member any more; there are fewer members than places. */
+static void forget_strangers(struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+    uint32_t kept = 0;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        if (vxc_configuration_find(&newest, replica->peers[i]->id) >= 0) {
+            replica->peers[kept++] = replica->peers[i];
+        } else {
+            free_peer(replica->peers[i]);
+        }
+    }
+    replica->peers_count = kept;
+}
+
+/* Finds or makes it; NULL: too many strangers have spoken at once. */
+static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t id)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+    if (peer != NULL) {
+        return peer;
+    }
+    if (replica->peers_count == VXC_REPLICA_PEERS_MAX) {
+        forget_strangers(replica);
+    }
+    if (replica->peers_count == VXC_REPLICA_PEERS_MAX) {
+        return NULL;
+    }
+    peer = vxc_calloc(1, sizeof *peer);
+    vxc_need_memory(peer != NULL, "a cluster member");
+    peer->id = id;
+    vxc_flow_init(&peer->flow, replica->options.inflight_bytes != 0
+                                   ? replica->options.inflight_bytes
+                                   : vxc_min_u64(VXC_PEER_INFLIGHT_BYTES,
+                                                 replica->options.budget->inflight / 2));
+    replica->peers[replica->peers_count++] = peer;
+    return peer;
+}
+
+void vxc_replica_free_peers(struct vxc_replica *replica)
+{
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        free_peer(replica->peers[i]);
+    }
+    replica->peers_count = 0;
+}
+
+uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_replica_member *members)
+{
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        const uint64_t id = newest.members[i].id;
+        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+        members[i] = (struct vxc_replica_member){
+            .id = id,
+            .role = newest.members[i].role,
+            .match_index = vxc_engine_match_index(replica->engine, id),
+            .heard_ms = peer == NULL || !peer->heard ? UINT64_MAX : now_ms - peer->heard_ms,
+            .lag_ms = vxc_replica_member_lag_ms(replica, id),
+        };
+    }
+    return newest.count;
+}
+
+/* ---- going out ---- */
+
+void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_message message)
+{
+    struct vxc_replica_peer *peer = need_peer(replica, id);
+
+    if (peer != NULL) {
+        message.peer = id;
+        vxc_outbox_push(&peer->outbox, &message);
+        if (message.type == VXC_PEER_PROBE) {
+            peer->probed_round = vxc_max_u64(peer->probed_round, message.probe.round);
+            peer->probes_unanswered++;
+        }
+    }
+}
+
+void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t id, int lack)
+{
+    vxc_replica_push(replica, id,
+                     (struct vxc_peer_message){.type = VXC_PEER_LACK, .lack = {.code = lack}});
+}
+
+void vxc_replica_lack_image(struct vxc_replica *replica, int lack)
+{
+    replica->image_lack = lack;
+    replica->image_lack_ms = 0;
+    replica->lacks_total += lack != 0;
+}
+
+/* The primary believes it for a moment only, so it hears it as long as it is so. */
+static void tell_image_lack(struct vxc_replica *replica, uint64_t peer)
+{
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+
+    if (replica->image_lack != 0 && peer == replica->leader &&
+        now_ms - replica->image_lack_ms >= VXC_PEER_LACK_MS / 4) {
+        replica->image_lack_ms = now_ms;
+        vxc_replica_tell_lack(replica, peer, replica->image_lack);
+    }
+}
+
+void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        if (newest.members[i].id != replica->options.node_id) {
+            vxc_replica_push(replica, newest.members[i].id, *message);
+        }
+    }
+}
+
+/* G14: a restarted engine counts the whole log as stored, although its end may be in flight or
+ * waiting for disk space. A later heartbeat reports the rest. */
+static uint64_t limit_to_durable(const struct vxc_replica *replica, uint64_t index)
+{
+    const uint64_t durable = vxc_log_durable_index(replica->options.log);
+
+    if (durable == vxc_log_last_index(replica->options.log) ||
+        VXC_PLANTED(g14_restart_stores_log) || VXC_PLANTED(reply_before_flush)) {
+        return index;
+    }
+    return vxc_min_u64(index, durable);
+}
+
+uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index)
+{
+    const uint64_t limited = limit_to_durable(replica, commit_index);
+
+    return limited < commit_index && vxc_replica_is_sole_voter(replica) ? limited : commit_index;
+}
+
+void vxc_replica_send(void *data, const struct vxc_engine_message *message)
+{
+    struct vxc_replica *replica = data;
+    struct vxc_engine_message sent = *message;
+
+    if (replica->restart_engine) {
+        return; /* it may tell of what is not stored */
+    }
+    if (message->type == VXC_ENGINE_IMAGE) {
+        struct vxc_replica_peer *peer = need_peer(replica, message->peer);
+        if (peer != NULL) {
+            peer->image_wanted = true; /* the owner is told when the engine's step is over */
+        }
+        return;
+    }
+    if (sent.type == VXC_ENGINE_APPEND_RESULT && sent.append_result.rejected == 0) {
+        sent.append_result.last_index = limit_to_durable(replica, sent.append_result.last_index);
+    } else if (sent.type == VXC_ENGINE_APPEND) {
+        sent.append.commit_index = vxc_replica_announced_commit(replica, sent.append.commit_index);
+    }
+    vxc_replica_push(replica, sent.peer,
+                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
+}
+
+/* Is this range still what the engine wants sent? The log may have been trimmed or cut since. */
+static bool is_current(const struct vxc_replica *replica, const struct vxc_engine_message *append)
+{
+    const struct vxc_log *log = replica->options.log;
+    const uint64_t prev = append->append.prev_index;
+
+    return replica->role == VXC_ENGINE_LEADER && append->term == replica->term &&
+           prev + append->append.count <= vxc_log_last_index(log) &&
+           prev + 1 >= vxc_log_first_index(log) &&
+           (prev == 0 || vxc_log_term(log, prev) == append->append.prev_term);
+}
+
+/* A configuration with one voter must first be durable on that voter. If a crash left it only on
+ * the demoted one, that node would neither campaign nor vote for this node's shorter log. */
+static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may_block)
+{
+    const struct vxc_log *log = replica->options.log;
+
+    if (index > vxc_log_durable_index(log) && vxc_log_type(log, index) == VXC_LOG_CHANGE &&
+        vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sites_sole_voter_not_flushed)) {
+        return false;
+    }
+    return may_block || vxc_log_prefetch(replica->options.log, index);
+}
+
+/* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
+ * not applied yet is in memory and stays there; what is read back from disk lives only until the
+ * next read, so it is copied. */
+uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
+                                     const struct vxc_engine_message *append, size_t bytes_max,
+                                     bool may_block)
+{
+    const uint32_t count_max = (uint32_t)vxc_min_u64(append->append.count, VXC_PEER_ENTRIES_MAX);
+    const uint8_t *copy;
+    size_t bytes = 0;
+    uint32_t count = 0;
+
+    vxc_buffer_clear(&replica->outgoing);
+    while (count < count_max && (count == 0 || bytes < bytes_max)) {
+        const uint64_t index = append->append.prev_index + 1 + count;
+        struct vxc_log_entry entry;
+        struct vxc_error err = {0};
+        int rv;
+
+        if (count > 0 && !can_send(replica, index, may_block)) {
+            break;
+        }
+        rv = vxc_log_get(replica->options.log, index, &entry, &err);
+        if (rv != 0) {
+            (void)vxc_error_prefix(&err, "entry %llu", (unsigned long long)index);
+            vxc_replica_end_unread(&err, "reading the Raft log");
+        }
+        if (count > 0 && bytes + entry.payload.size > bytes_max) {
+            break; /* the next message begins with it */
+        }
+        if (index <= replica->applied_index ||
+            (!VXC_PLANTED(sent_without_copy) && index <= replica->disk_only_index)) {
+            vxc_need_memory(
+                vxc_buffer_append(&replica->outgoing, entry.payload.data, entry.payload.size) == 0,
+                "entries to send to a peer");
+            entry.payload.data = NULL; /* the copies move while they grow */
+        }
+        replica->outgoing_entries[count] = (struct vxc_engine_entry){
+            .term = entry.term, .type = entry.type, .payload = entry.payload};
+        bytes += entry.payload.size;
+        count++;
+    }
+    copy = replica->outgoing.data;
+    for (uint32_t i = 0; i < count; i++) {
+        struct vxc_slice *payload = &replica->outgoing_entries[i].payload;
+
+        if (payload->data == NULL && payload->size > 0) {
+            payload->data = copy;
+            copy += payload->size;
+        }
+    }
+    return count;
+}
+
+/* Fills in as much of the append at the front of the outbox as one message takes. The rest of the
+ * range goes with the next call. */
+static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                        size_t bytes_max, struct vxc_peer_message *message)
+{
+    struct vxc_engine_message *first = &vxc_outbox_first(&peer->outbox)->engine;
+    const uint32_t count = vxc_replica_collect_entries(replica, first, bytes_max, false);
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        bytes += replica->outgoing_entries[i].payload.size;
+    }
+    *message = *vxc_outbox_first(&peer->outbox);
+    message->engine.append.count = count;
+    message->engine.append.entries = replica->outgoing_entries;
+    vxc_flow_sent(&peer->flow, first->append.prev_index + count, bytes);
+    if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
+        /* Less than a heartbeat, so that the engine's next one is not dropped. */
+        peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
+    }
+    if (count == first->append.count) {
+        vxc_outbox_pop(&peer->outbox);
+        return;
+    }
+    first->append.prev_index += count;
+    first->append.prev_term = replica->outgoing_entries[count - 1].term;
+    first->append.count -= count;
+}
+
+/* The append at the front has to wait until the peer has stored what is on its way. Meanwhile one
+ * without entries leaves once per heartbeat. By it the peer hears of its primary, and it stands
+ * behind all that was sent: if some of that is lost, the peer refuses it. */
+static bool fill_heartbeat(const struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                           struct vxc_peer_message *message)
+{
+    if (vxc_replica_now_ms(replica) - peer->appended_ms < replica->options.heartbeat_ms) {
+        return false;
+    }
+    *message = *vxc_outbox_first(&peer->outbox);
+    message->engine.append.count = 0;
+    message->engine.append.prev_index = peer->flow.last_index;
+    message->engine.append.prev_term = vxc_log_term(replica->options.log, peer->flow.last_index);
+    if (message->engine.append.prev_term == 0) { /* the log goes on without the peer */
+        vxc_flow_clear(&peer->flow);
+        return false;
+    }
+    return true;
+}
+
+/* Takes the front of the outbox, or a part of it; false when that has to wait. */
+static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *peer, size_t bytes_max,
+                       struct vxc_peer_message *message)
+{
+    const struct vxc_peer_message *first = vxc_outbox_first(&peer->outbox);
+
+    if (!vxc_outbox_is_range(first)) {
+        *message = *first;
+        vxc_outbox_pop(&peer->outbox);
+        if (message->type == VXC_PEER_LOG) {
+            vxc_replica_fill_log(replica, message);
+        }
+    } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
+               can_send(replica, first->engine.append.prev_index + 1, false)) {
+        fill_append(replica, peer, bytes_max, message);
+    } else if (!fill_heartbeat(replica, peer, message)) {
+        return false;
+    }
+    if (message->type == VXC_PEER_ENGINE && message->engine.type == VXC_ENGINE_APPEND) {
+        peer->appended_ms = vxc_replica_now_ms(replica);
+    }
+    if (peer->outbox.count == 0 && (replica->remote.count > 0 || replica->remote.is_follower)) {
+        peer->drained_ms = vxc_replica_now_ms(replica);
+    }
+    return true;
+}
+
+/* Reduces an append for a stalled peer to its first missing entry, or to a heartbeat whose response
+ * leads the engine back to that entry. Returns false if it is too early for either. */
+static bool limit_retry(const struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                        struct vxc_engine_message *append)
+{
+    const uint64_t match = vxc_engine_match_index(replica->engine, peer->id);
+
+    if (!vxc_flow_is_stalled(&peer->flow, append->term, match)) {
+        return true;
+    }
+    append->append.count = append->append.prev_index == match ? 1 : 0;
+    return vxc_replica_now_ms(replica) >= peer->flow.stall.retry_ms;
+}
+
+bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max,
+                      struct vxc_peer_message *message)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+    struct vxc_peer_message *first;
+
+    if (peer == NULL || peer->outbox.count == 0 || vxc_replica_defers(replica, peer)) {
+        return false;
+    }
+    while ((first = vxc_outbox_first(&peer->outbox)) != NULL) {
+        if (!vxc_outbox_is_range(first)) {
+            return take_first(replica, peer, bytes_max, message);
+        }
+        if (is_current(replica, &first->engine) && limit_retry(replica, peer, &first->engine)) {
+            vxc_replica_shorten_append(replica, peer, &first->engine);
+            return take_first(replica, peer, bytes_max, message);
+        }
+        vxc_outbox_pop(&peer->outbox); /* it is of no use any more */
+    }
+    return false;
+}
+
+/* Nothing of what was sent or waits will arrive, or be of use. */
+static void begin_anew(struct vxc_replica_peer *peer)
+{
+    vxc_outbox_clear(&peer->outbox);
+    vxc_flow_clear(&peer->flow);
+    peer->probes_unanswered = 0;
+    peer->report = (struct vxc_peer_report){0}; /* it may have restarted with another release */
+}
+
+void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t id)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+    if (peer != NULL) {
+        begin_anew(peer);
+    }
+}
+
+void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t id)
+{
+    replica->later_leader = replica->later_leader == id ? 0 : replica->later_leader;
+    vxc_engine_peer_gone(replica->engine, vxc_replica_now_ms(replica), id);
+    vxc_replica_observe(replica);
+}
+
+/* ---- coming in ---- */
+
+static void answer_probe(struct vxc_replica *replica, const struct vxc_peer_message *probe)
+{
+    struct vxc_peer_message answer = {
+        .type = VXC_PEER_PROBE_RESULT,
+        .probe_result = {.round = probe->probe.round, .term = replica->vote.term},
+    };
+
+    vxc_replica_push(replica, probe->peer, answer);
+}
+
+static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer_message *message)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
+
+    if (peer != NULL && peer->probes_unanswered > 0) {
+        peer->probes_unanswered =
+            message->probe_result.round >= peer->probed_round ? 0 : peer->probes_unanswered - 1;
+    }
+    if (replica->role == VXC_ENGINE_LEADER && replica->ready &&
+        message->probe_result.term <= replica->term) {
+        vxc_read_index_answer(&replica->reads, message->peer, message->probe_result.round);
+        if (peer != NULL && message->probe_result.round < replica->reads.next) {
+            peer->answered_round = vxc_max_u64(peer->answered_round, message->probe_result.round);
+        }
+    }
+}
+
+/* A member may be heard and store nothing, for its disk hangs. One that refuses an append has lost
+ * what came before it, which is sent again. */
+static void note_stored(const struct vxc_replica *replica, const struct vxc_engine_message *message)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
+    const uint64_t index = message->append_result.last_index;
+
+    if (peer == NULL || message->term != replica->term) {
+        return;
+    }
+    if (message->append_result.rejected != 0) {
+        vxc_flow_clear(&peer->flow);
+        if (index == vxc_engine_match_index(replica->engine, peer->id)) {
+            vxc_flow_stall(&peer->flow, replica->term, index);
+        }
+        return;
+    }
+    vxc_flow_stored(&peer->flow, index);
+    if (index != peer->stored_index || index >= vxc_log_last_index(replica->options.log)) {
+        peer->stored_index = index;
+        peer->stored_ms = vxc_replica_now_ms(replica);
+    }
+}
+
+/* Such an append is still answered as a heartbeat. Every retry can fail too, and a primary that
+ * gets no responses steps down. */
+static bool lacked_space_for_entries(const struct vxc_replica *replica,
+                                     const struct vxc_engine_message *append)
+{
+    return replica->restart_engine && vxc_replica_log_is_blocked(replica) &&
+           replica->vote.term == append->term && !VXC_PLANTED(space_failed_append_unanswered);
+}
+
+static int take_engine_message(struct vxc_replica *replica, const struct vxc_peer_message *message)
+{
+    struct vxc_engine_message engine = message->engine;
+    int rv;
+
+    if (engine.peer != message->peer) {
+        return VXC_EPROTO;
+    }
+    if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0 &&
+        vxc_replica_log_is_blocked(replica)) {
+        engine.append.count = 0; /* there is no room: it still is a heartbeat, and comes again */
+        vxc_replica_report_log_error(replica, message->peer);
+    }
+    if (engine.type == VXC_ENGINE_APPEND &&
+        vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
+        engine.append.count = 0; /* the same for a primary with more memory than this node */
+    }
+    if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {
+        vxc_replica_limit_append(replica, &engine);
+    }
+    if (engine.type == VXC_ENGINE_TIMEOUT_NOW && engine.timeout_now.last_index == 0) {
+        engine.timeout_now.last_index = vxc_log_last_index(replica->options.log);
+        engine.timeout_now.last_term = vxc_replica_last_term(replica);
+    }
+    replica->receiving_from = message->peer;
+    rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
+    if (rv == 0 && engine.type == VXC_ENGINE_APPEND && lacked_space_for_entries(replica, &engine)) {
+        vxc_replica_observe(replica);
+        vxc_replica_restart_engine(replica);
+        engine.append.count = 0;
+        rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
+    }
+    replica->receiving_from = 0;
+    if (engine.type == VXC_ENGINE_APPEND_RESULT) {
+        note_stored(replica, &engine);
+    }
+    vxc_replica_observe(replica);
+    if (rv == 0 && engine.type == VXC_ENGINE_APPEND) {
+        vxc_replica_on_append(replica, message->peer);
+    }
+    tell_image_lack(replica, message->peer);
+    if (replica->install_asked) {
+        replica->install_asked = false;
+        replica->options.on_install(replica->options.data, replica->install_from,
+                                    &replica->install);
+    }
+    return rv;
+}
+
+static int take_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                             const struct vxc_peer_message *message)
+{
+    struct vxc_peer_message response = {.type = VXC_PEER_SURVEY_RESULT};
+
+    switch (message->type) {
+    case VXC_PEER_LAG:
+        vxc_replica_on_lag(replica, peer, &message->lag);
+        return 0;
+    case VXC_PEER_LAG_RESULT:
+        vxc_replica_on_lag_result(replica, &message->lag_result);
+        return 0;
+    case VXC_PEER_SURVEY:
+        response.survey_result = vxc_replica_on_survey(replica, message->peer, &message->survey);
+        vxc_replica_push(replica, message->peer, response);
+        return 0;
+    case VXC_PEER_SURVEY_RESULT:
+        vxc_replica_on_survey_result(replica, message->peer, &message->survey_result);
+        return 0;
+    case VXC_PEER_FAILOVER:
+        vxc_replica_on_failover(replica, message->peer, &message->failover);
+        return 0;
+    case VXC_PEER_LOG_WANT:
+        response = (struct vxc_peer_message){
+            .type = VXC_PEER_LOG,
+            .engine = {.append = {.prev_index = message->log_want.prev_index}}};
+        vxc_replica_push(replica, message->peer, response);
+        return 0;
+    case VXC_PEER_LOG:
+        vxc_replica_on_log_entries(replica, message->peer, &message->engine);
+        return 0;
+    default:
+        return VXC_EPROTO;
+    }
+}
+
+int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message)
+{
+    struct vxc_replica_peer *peer;
+    int rv;
+
+    if (message->peer == 0 || message->peer == replica->options.node_id) {
+        return VXC_EPROTO;
+    }
+    if (replica->restart_engine || replica->stopping) {
+        return 0; /* lost: the engine is begun anew in this turn, or nothing is any more */
+    }
+    rv = message->type == VXC_PEER_ENGINE ? vxc_replica_check_epoch(replica, &message->engine) : 0;
+    if (rv == 0 && vxc_replica_needs_disk(replica, message)) {
+        return 0; /* lost, as if this node were not there */
+    }
+    peer = need_peer(replica, message->peer);
+    if (peer != NULL) {
+        peer->heard = true;
+        peer->heard_ms = vxc_replica_now_ms(replica);
+    }
+    if (rv != 0) {
+        return rv == VXC_ECANCELED ? 0 : rv;
+    }
+    switch (message->type) {
+    case VXC_PEER_ENGINE:
+        return take_engine_message(replica, message);
+    case VXC_PEER_PROBE:
+        answer_probe(replica, message);
+        return 0;
+    case VXC_PEER_PROBE_RESULT:
+        take_probe_result(replica, message);
+        return 0;
+    case VXC_PEER_DIGEST:
+        if (peer != NULL) {
+            peer->digest_index = message->digest.index;
+            peer->digest = message->digest.digest;
+            peer->digest_seen = false;
+        }
+        return 0;
+    case VXC_PEER_LACK:
+        if (peer != NULL) {
+            vxc_replica_on_shortage(replica, peer,
+                                    message->lack.code == VXC_ENOMEM ? VXC_SHORTAGE_MEMORY
+                                                                     : VXC_SHORTAGE_LOG);
+        }
+        return 0;
+    case VXC_PEER_REPORT:
+        if (peer != NULL) {
+            vxc_replica_on_report(replica, peer, &message->report);
+        }
+        return 0;
+    case VXC_PEER_DISK_FULL:
+        if (peer != NULL) {
+            vxc_replica_on_shortage(replica, peer, VXC_SHORTAGE_HEADROOM);
+        }
+        return 0;
+    default:
+        return peer != NULL ? take_site_message(replica, peer, message) : 0;
+    }
+}
+
+/* ---- images ---- */
+
+void vxc_replica_tell_images(struct vxc_replica *replica)
+{
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        struct vxc_replica_peer *peer = replica->peers[i];
+
+        if (peer->image_wanted) {
+            peer->image_wanted = false;
+            if (replica->role == VXC_ENGINE_LEADER && replica->options.on_image_wanted != NULL) {
+                replica->options.on_image_wanted(replica->options.data, peer->id);
+            }
+        }
+    }
+}
+
+uint64_t vxc_replica_base_index(const struct vxc_replica *replica)
+{
+    return vxc_log_base(replica->options.log)->index;
+}
+
+void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
+                             const struct vxc_log_base *image)
+{
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+    struct vxc_peer_message message = {.type = VXC_PEER_ENGINE};
+
+    if (peer == NULL || replica->role != VXC_ENGINE_LEADER ||
+        image->index < vxc_replica_base_index(replica)) {
+        return;
+    }
+    begin_anew(peer); /* nothing before it is of use; and its buffer may be reused */
+    vxc_buffer_clear(&peer->image_offered);
+    vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
+                                      image->configuration.size) == 0,
+                    "a Raft configuration");
+    message.engine.type = VXC_ENGINE_IMAGE;
+    message.engine.peer = id;
+    message.engine.term = replica->term;
+    message.engine.image = *image;
+    message.engine.image.configuration = vxc_buffer_slice(&peer->image_offered);
+    vxc_replica_push(replica, id, message);
+}
+
+void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index)
+{
+    replica->held_index = index;
+}

@@ -1,0 +1,404 @@
+#include "consensus/replica/internal.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/planted.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* ---- proposals ---- */
+
+void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code)
+{
+    struct vxc_replica *replica = data;
+    struct vxc_result result = {.code = code, .text = vxc_strerror(code)};
+
+    replica->options.on_result(replica->options.data, proposal, &result);
+}
+
+/* The log takes the entry first, so that the engine never holds one for which there is no space. */
+int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
+                             uint16_t type, struct vxc_slice payload)
+{
+    const struct vxc_engine_entry entry = {.term = next->term, .type = type, .payload = payload};
+    int rv = vxc_log_append(replica->options.log, next->index, next->term, type, payload);
+
+    if (vxc_is_lack(rv)) {
+        vxc_replica_back_off(replica, rv);
+        return rv;
+    }
+    if (rv != 0) {
+        vxc_fatal("cannot append entry %" PRIu64 " to the Raft log: %s", next->index,
+                  vxc_strerror(rv));
+    }
+    rv = vxc_engine_submit(replica->engine, vxc_replica_now_ms(replica), &entry);
+    vxc_check(rv == 0); /* vxc_engine_next() said so, and changes were checked */
+    replica->unflushed_bytes += payload.size;
+    replica->entries_total++;
+    return 0;
+}
+
+/* Writes what the open entry holds, be it nothing, as the log's next entry. */
+static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
+{
+    const uint8_t flags = vxc_replica_entry_flags(replica);
+
+    vxc_entry_set_flags(&replica->proposals.open, flags);
+    const uint64_t count = replica->proposals.open_count;
+    const struct vxc_slice payload =
+        vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));
+    const int rv = vxc_replica_submit_entry(replica, next, VXC_LOG_COMMAND, payload);
+
+    if (rv == 0) {
+        if ((flags & VXC_ENTRY_HOLDS_EXPIRY) == 0) {
+            replica->reclaim.expiring_index = next->index;
+        }
+        replica->commands_total += count;
+        vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);
+        vxc_proposals_submitted(&replica->proposals, next->index, next->term);
+    }
+    return rv;
+}
+
+/* The same for what was proposed. The log may have run out of space since that was accepted. */
+static enum vxc_admission submit_proposals(struct vxc_replica *replica,
+                                           const struct vxc_engine_next *next)
+{
+    const enum vxc_write_class write_class =
+        replica->open_grows ? VXC_WRITE_GROWTH : VXC_WRITE_REMOVAL;
+    const uint64_t size = replica->proposals.open.size;
+    enum vxc_admission decision = vxc_replica_admit_entry(replica, write_class, size);
+
+    if (decision == VXC_ACCEPT && submit_open(replica, next) != 0) {
+        decision = vxc_replica_admit_entry(replica, write_class, size); /* now with the error */
+        replica->admission.log_takes_removals = true;
+    }
+    return decision;
+}
+
+/* May the open entry be submitted now, and as which entry of the log? */
+static bool can_submit(const struct vxc_replica *replica, struct vxc_engine_next *next)
+{
+    return !vxc_replica_log_is_blocked(replica) && vxc_proposals_have_room(&replica->proposals) &&
+           vxc_engine_next(replica->engine, next) == 0;
+}
+
+static bool needs_new_entry(const struct vxc_replica *replica, const struct vxc_command *command)
+{
+    return replica->proposals.open_count > 0 &&
+           (vxc_proposals_overflow(&replica->proposals, command) ||
+            vxc_replica_entry_fills_commit(replica) ||
+            vxc_fsm_is_long(replica->options.fsm, command));
+}
+
+int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
+                        struct vxc_proposal *proposal)
+{
+    struct vxc_engine_next next;
+    enum vxc_write_class write_class;
+    enum vxc_admission decision;
+    const int rv = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
+
+    if (proposal != NULL) {
+        proposal->refusal = NULL;
+    }
+    if (rv != 0) {
+        return vxc_replica_successor(replica) != 0 ? VXC_ENOTPRIMARY : rv;
+    }
+    if (!replica->ready) {
+        return VXC_EBUSY;
+    }
+    decision = vxc_replica_admit(replica, command, &write_class);
+    if (decision == VXC_ACCEPT && needs_new_entry(replica, command) &&
+        vxc_proposals_have_room(&replica->proposals)) {
+        decision = submit_proposals(replica, &next);
+        replica->admission.totals[decision] += vxc_is_lack(vxc_admissions[decision].code);
+    }
+    if (decision != VXC_ACCEPT) {
+        if (proposal != NULL) {
+            proposal->refusal = vxc_admissions[decision].text;
+        }
+        return vxc_admissions[decision].code;
+    }
+    replica->open_grows = write_class != VXC_WRITE_REMOVAL ||
+                          (replica->open_grows && replica->proposals.open_count > 0);
+    return vxc_proposals_add(&replica->proposals, command, proposal);
+}
+
+/* Is something in flight in every slot that the log has? Then the open entry goes on collecting. */
+static bool slots_are_busy(const struct vxc_replica *replica)
+{
+    return replica->flushes >= VXC_LOG_INFLIGHT_MAX &&
+           replica->flushed[replica->flushes % VXC_LOG_INFLIGHT_MAX] >
+               vxc_log_durable_index(replica->options.log);
+}
+
+struct rejection {
+    struct vxc_replica *replica;
+    enum vxc_admission decision;
+};
+
+static void reject_proposal(void *data, struct vxc_proposal *proposal, int code)
+{
+    const struct rejection *rejection = data;
+    struct vxc_replica *replica = rejection->replica;
+    const struct vxc_result result = {.code = code,
+                                      .text = vxc_admissions[rejection->decision].text};
+
+    replica->admission.totals[rejection->decision]++;
+    replica->options.on_result(replica->options.data, proposal, &result);
+}
+
+void vxc_replica_submit_proposed(struct vxc_replica *replica)
+{
+    struct vxc_engine_next next;
+    enum vxc_admission decision;
+
+    if (replica->proposals.open_count == 0 || !can_submit(replica, &next)) {
+        return;
+    }
+    if (slots_are_busy(replica) && replica->proposals.open.size < VXC_ENTRY_SIZE_TARGET) {
+        return;
+    }
+    replica->awaits_segment =
+        vxc_log_awaits_segment(replica->options.log, replica->proposals.open.size);
+    if (replica->awaits_segment) {
+        return;
+    }
+    decision = submit_proposals(replica, &next);
+    if (decision != VXC_ACCEPT && !vxc_admission_waits(decision)) {
+        vxc_proposals_fail_open(&replica->proposals, vxc_admissions[decision].code,
+                                &(struct rejection){replica, decision}, reject_proposal);
+    }
+}
+
+void vxc_replica_submit_tick(struct vxc_replica *replica)
+{
+    struct vxc_engine_next next;
+
+    if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
+        can_submit(replica, &next) &&
+        vxc_replica_admit_entry(replica, VXC_WRITE_REMOVAL, 0) == VXC_ACCEPT) {
+        (void)submit_open(replica, &next); /* without space it is tried again */
+    }
+}
+
+/* ---- reads ---- */
+
+int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round)
+{
+    *round = 0;
+    if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
+        return VXC_ENOTPRIMARY;
+    }
+    if (!replica->ready) {
+        return VXC_EBUSY;
+    }
+    if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_alone(replica->engine)) ||
+        vxc_replica_has_overdue(replica)) {
+        *round = vxc_read_index_want(&replica->reads, spacing_ms);
+    }
+    return 0;
+}
+
+uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica)
+{
+    return replica->reads.withheld;
+}
+
+/* Probes overtake entries, and a nearby quorum can complete rounds faster than the link to a
+ * distant voter carries them. So a voter has a window of unanswered probes, except for a retry. */
+static void probe_voters(struct vxc_replica *replica, const struct vxc_configuration *newest,
+                         bool is_retry)
+{
+    const struct vxc_peer_message probe = {
+        .type = VXC_PEER_PROBE,
+        .probe = {.round = replica->reads.next - 1, .term = vxc_engine_term(replica->engine)}};
+
+    for (uint32_t i = 0; i < newest->count; i++) {
+        const uint64_t id = newest->members[i].id;
+        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+        if (id != replica->options.node_id && newest->members[i].role == VXC_MEMBER_VOTER &&
+            (is_retry || peer == NULL ||
+             (peer->probed_round < probe.probe.round &&
+              (peer->probes_unanswered < VXC_READ_ROUNDS_MAX || VXC_PLANTED(probes_unbounded))))) {
+            vxc_replica_push(replica, id, probe);
+        }
+    }
+}
+
+uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
+{
+    const uint64_t retry_ms = replica->options.heartbeat_ms;
+    const uint64_t last_round = replica->reads.next - 1;
+    struct vxc_configuration newest;
+    uint64_t round;
+
+    if (!replica->ready || !vxc_read_index_is_busy(&replica->reads)) {
+        return UINT64_MAX;
+    }
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+
+    vxc_engine_configuration(replica->engine, &newest);
+    round = vxc_read_index_begin(&replica->reads, now_ms, retry_ms);
+    probe_voters(replica, &newest, round != 0 && round == last_round);
+    if (VXC_PLANTED(rounds_wait_for_apply) &&
+        replica->applied_index < vxc_engine_commit_index(replica->engine)) {
+        return retry_ms;
+    }
+    round = vxc_read_index_collect(&replica->reads, replica->options.node_id, &replica->committed,
+                                   &newest);
+    round = round != 0 ? round : replica->reads.withheld;
+    if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
+        replica->reads.withheld = round;
+    } else if (round != 0) {
+        replica->reads.withheld = 0;
+        vxc_replica_confirm_lags(replica, round);
+        replica->options.on_reads(replica->options.data, round, 0);
+    }
+    return vxc_read_index_wait_ms(&replica->reads, now_ms, retry_ms);
+}
+
+/* ---- what is lost with the primaryship ---- */
+
+void vxc_replica_fail_all(struct vxc_replica *replica, int open_code)
+{
+    uint64_t round = vxc_read_index_abort(&replica->reads);
+
+    replica->applying_ours = false; /* the rest of a paused entry */
+    vxc_proposals_fail(&replica->proposals, open_code, replica, vxc_replica_fail_proposal);
+    vxc_replica_abort_change(replica);
+    if (round != 0) {
+        replica->options.on_reads(replica->options.data, round, VXC_ENOTPRIMARY);
+    }
+}
+
+/* ---- checkpoints ---- */
+
+int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *proposal)
+{
+    struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
+
+    return vxc_replica_propose(replica, &command, proposal);
+}
+
+void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
+{
+    if (!replica->ready || now_ms < replica->checkpoint_ms) {
+        return;
+    }
+    if (replica->checkpoint_ms != 0 && replica->changed_index > replica->checkpoint_seen &&
+        !vxc_engine_is_alone(replica->engine)) {
+        if (vxc_replica_checkpoint(replica, NULL) != 0) {
+            return; /* the next turn tries again */
+        }
+        replica->checkpoint_seen = vxc_engine_last_index(replica->engine) + 1; /* its own entry */
+    }
+    replica->checkpoint_ms = now_ms + VXC_CHECKPOINT_MS;
+}
+
+/* ---- becoming and ceasing to be primary ---- */
+
+static void begin_term(struct vxc_replica *replica, uint64_t term)
+{
+    vxc_replica_take_over_time(replica, term);
+    replica->noop_index = 0;
+    replica->bootstrap_index = 0;
+    replica->ready = false;
+}
+
+void vxc_replica_observe(struct vxc_replica *replica)
+{
+    enum vxc_engine_role role;
+    uint64_t term, leader;
+    bool was_primary, is_primary;
+
+    if (replica->restart_engine) {
+        return; /* the next one is looked at */
+    }
+    role = vxc_engine_role(replica->engine);
+    term = vxc_engine_term(replica->engine);
+    leader = vxc_replica_leader(replica);
+    if (replica->told && role == replica->role && term == replica->term &&
+        leader == replica->leader) {
+        return;
+    }
+    was_primary = replica->told && replica->role == VXC_ENGINE_LEADER;
+    is_primary = role == VXC_ENGINE_LEADER;
+    if (was_primary && (!is_primary || term != replica->term)) {
+        replica->ready = false;
+        vxc_replica_fail_all(replica, VXC_ENOTPRIMARY);
+    }
+    if (is_primary && (!was_primary || term != replica->term)) {
+        begin_term(replica, term);
+    }
+    if (!is_primary && leader != 0) {
+        replica->freeze.replaying = false; /* a backup is never ready: it follows */
+    }
+    replica->told = true;
+    replica->role = role;
+    replica->term = term;
+    replica->leader = leader;
+    if (replica->options.on_role != NULL) {
+        replica->options.on_role(replica->options.data);
+    }
+}
+
+static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engine_next *next)
+{
+    const struct vxc_clock *clock = replica->options.clock;
+    uint8_t cluster_id[16] = {0};
+    struct vxc_command command = {.op = VXC_OP_BOOTSTRAP,
+                                  .value = vxc_slice(cluster_id, sizeof cluster_id)};
+    int rv;
+
+    if (replica->options.cluster_id != NULL) {
+        memcpy(cluster_id, replica->options.cluster_id, sizeof cluster_id);
+    } else {
+        clock->random(clock->data, cluster_id, sizeof cluster_id);
+    }
+    command.a = (int64_t)clock->wall_us(clock->data);
+    vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
+                    "the bootstrap command");
+    rv = submit_open(replica, next);
+    if (rv == 0) {
+        replica->bootstrap_index = next->index;
+    } else {
+        vxc_proposals_fail_open(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
+    }
+}
+
+void vxc_replica_get_ready(struct vxc_replica *replica)
+{
+    struct vxc_engine_next next;
+    bool confirmed;
+
+    if (replica->role != VXC_ENGINE_LEADER || replica->ready || replica->stopping) {
+        return;
+    }
+    if (replica->noop_index == 0 && can_submit(replica, &next) &&
+        submit_open(replica, &next) == 0) {
+        replica->noop_index = next.index;
+    }
+    confirmed = replica->noop_index != 0 && replica->applied_index >= replica->noop_index;
+    if (!confirmed) {
+        return;
+    }
+    vxc_engine_confirmed(replica->engine);
+    if (!vxc_fsm_bootstrapped(replica->options.fsm)) {
+        if (replica->bootstrap_index == 0 && can_submit(replica, &next)) {
+            propose_bootstrap(replica, &next);
+        }
+        return;
+    }
+    replica->freeze.replaying = false;
+    if (vxc_replica_expire_overdue(replica) && !VXC_PLANTED(time_ready_precedes_expiry)) {
+        return;
+    }
+    replica->ready = true;
+    if (replica->options.on_role != NULL) {
+        replica->options.on_role(replica->options.data);
+    }
+}

@@ -1,0 +1,243 @@
+/* The budget for removing expired and marked rows (fsm/expiry/reclaim.h).
+ *
+ * The primary removes one window of rows, proposes a checkpoint, and continues when the voters have
+ * committed it to LMDB and their disks have been idle for as long again. A window fills at most
+ * half a commit, so apply does not wait because of it, and it grows while commits are fast.
+ *
+ * Writes add to the budget: each new TTL pays for one removal, so a sustained load cannot outrun
+ * the removal, and is slowed by its full cost like any other. */
+#include "consensus/replica/internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "base/timing/duty_cycle.h"
+#include "fsm/prefetch.h"
+
+enum {
+    WORK_PER_ROW = 16,     /* units of apply work, so that a batch takes about one turn */
+    BATCHES_MAX = 64,      /* in a window, and in flight; a larger commit saves few page writes */
+    COMMIT_MS_SLOW = 1000, /* the window doubles below this, and halves above */
+    /* A voter that takes longer is not awaited again until it has committed that checkpoint. */
+    COMMIT_MS_MAX = 5000,
+    COMMANDS_PER_ROW = 8, /* any load earns this share, because it also slows the checkpoints */
+    CREDIT_MS = 500,      /* what writes have earned is kept for one to two such periods */
+    RETRY_MS = 100,
+    STALL_US_MAX =
+        50000, /* that a write may wait behind expired rows that are read from the disk */
+};
+
+static uint64_t backlog_rows(const struct vxc_replica *replica)
+{
+    return vxc_min_u64(vxc_fsm_plannable_rows(replica->options.fsm), UINT64_MAX / 2);
+}
+
+static uint64_t batch_rows(const struct vxc_replica *replica)
+{
+    return vxc_min_u64(VXC_REAP_ROWS_PER_ENTRY, replica->options.apply_work / WORK_PER_ROW + 1);
+}
+
+/* The rows that can be read within STALL_US_MAX. Their cost is unknown at first, so a node that has
+ * been waiting for its disk starts with a few. */
+static uint64_t readable_rows(const struct vxc_replica *replica)
+{
+    const struct vxc_replica_reclaim *e = &replica->reclaim;
+
+    if (vxc_fsm_stalled_us(replica->options.fsm) < STALL_US_MAX ||
+        VXC_PLANTED(expiry_ignores_stalls)) {
+        return UINT64_MAX;
+    }
+    return vxc_max_u64(e->examined_rows * STALL_US_MAX / (e->stalled_us + STALL_US_MAX / 2),
+                       VXC_REAP_ROWS_PER_ENTRY / VXC_EXPIRY_SLOW_DIVISOR);
+}
+
+/* The window, as far as memory and disk space permit now. A removal changes two rows. */
+static uint64_t window_rows(const struct vxc_replica *replica)
+{
+    uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
+
+    while (rows > VXC_EXPIRY_ROWS_PER_ENTRY &&
+           vxc_freeze_deletes_fill_commit(&replica->freeze, 2 * (2 * rows))) {
+        rows -= rows / 8;
+    }
+    return rows;
+}
+
+static void begin_term(struct vxc_replica *replica)
+{
+    replica->reclaim = (struct vxc_replica_reclaim){
+        .term = replica->term,
+        .window_batches = 1,
+        .seen = vxc_fsm_reclaim_stats(replica->options.fsm),
+        .seen_commands = replica->commands_total,
+    };
+    replica->reclaim.budget_rows = window_rows(replica);
+}
+
+static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_reclaim *e = &replica->reclaim;
+    const struct vxc_reclaim_stats now = vxc_fsm_reclaim_stats(replica->options.fsm);
+    const uint64_t share = (replica->commands_total - e->seen_commands) / COMMANDS_PER_ROW;
+    const uint64_t earned =
+        VXC_PLANTED(expiry_ignores_load) ? 0 : now.added - e->seen.added + share;
+
+    e->budget_rows += earned;
+    e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed - e->seen.removed);
+    e->earned_rows += earned;
+    e->seen_commands += share * COMMANDS_PER_ROW;
+    /* A steady load needs no checkpoints, but a bulk load must not save up for its own expiry. */
+    if (now_ms - e->period_ms >= CREDIT_MS) {
+        const uint64_t periods = vxc_min_u64((now_ms - e->period_ms) / CREDIT_MS, 63);
+        const uint64_t recent = periods == 1 ? e->period_rows : 0;
+
+        e->budget_rows = vxc_min_u64(e->budget_rows, backlog_rows(replica) + window_rows(replica) +
+                                                         recent + earned);
+        e->examined_rows >>= periods;
+        e->stalled_us >>= periods;
+        e->period_ms = now_ms;
+        e->period_rows = 0;
+    }
+    e->period_rows += earned;
+    e->examined_rows += now.examined - e->seen.examined;
+    e->stalled_us += now.stalled_us - e->seen.stalled_us;
+    e->seen = now;
+    e->earned_rows = vxc_min_u64(e->earned_rows, e->budget_rows);
+}
+
+static bool followers_have_committed(const struct vxc_replica *replica)
+{
+    for (uint32_t i = 0; i < replica->committed.count; i++) {
+        const uint64_t id = replica->committed.members[i].id;
+        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+        if (replica->committed.members[i].role == VXC_MEMBER_VOTER && peer != NULL &&
+            vxc_replica_is_up(replica, id) && peer->digest_index >= replica->reclaim.missed_index &&
+            peer->digest_index < replica->reclaim.checkpoint_index) {
+            return VXC_PLANTED(expiry_ignores_followers);
+        }
+    }
+    return true;
+}
+
+static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
+{
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_RECLAIM_PAUSE_TIMES,
+                                                .pause_max = VXC_RECLAIM_PAUSE_MS_MAX};
+    struct vxc_replica_reclaim *e = &replica->reclaim;
+    const uint64_t took_ms = now_ms - e->checkpoint_ms;
+
+    /* A commit without disk space may succeed only after further removals. */
+    if (replica->freeze.no_space ? took_ms <= COMMIT_MS_SLOW
+                                 : replica->freeze.committed.index < e->checkpoint_index) {
+        return;
+    }
+    if (!followers_have_committed(replica)) {
+        if (took_ms < COMMIT_MS_MAX) {
+            return;
+        }
+        e->missed_index = e->checkpoint_index;
+    }
+    e->window_batches = took_ms <= COMMIT_MS_SLOW ? vxc_min_u64(2 * e->window_batches, BATCHES_MAX)
+                                                  : (e->window_batches + 1) / 2;
+    e->checkpoint_index = 0;
+    e->refill_ms = now_ms + vxc_duty_cycle_pause(&cycle, took_ms);
+}
+
+/* The index of the entry that will contain the command; 0 if it was rejected. */
+static uint64_t propose(struct vxc_replica *replica, const struct vxc_command *command)
+{
+    if (vxc_replica_propose(replica, command, NULL) != 0) {
+        replica->reclaim.retry_ms = vxc_replica_now_ms(replica) + RETRY_MS;
+        return 0;
+    }
+    replica->reclaim.proposed_index = vxc_engine_last_index(replica->engine) + 1;
+    return replica->reclaim.proposed_index;
+}
+
+static void propose_batch(void *data, const struct vxc_command *command)
+{
+    (void)propose(data, command); /* the next plan selects these rows again */
+}
+
+static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_reclaim *e = &replica->reclaim;
+    const uint64_t batch = batch_rows(replica);
+    const uint64_t budget = VXC_PLANTED(expiry_without_budget) ? UINT64_MAX : e->budget_rows;
+    const uint64_t rows = vxc_min_u64(vxc_min_u64(budget, readable_rows(replica)),
+                                      vxc_min_u64(batch + e->earned_rows, BATCHES_MAX * batch));
+
+    e->earned_rows = 0;
+    vxc_fsm_plan_reclaim(replica->options.fsm, rows, replica, propose_batch);
+    if (rows == budget && rows < backlog_rows(replica) && e->checkpoint_index == 0 &&
+        e->refill_ms == 0) {
+        /* Unlike CHECKPOINT, this is accepted on a full disk. */
+        e->checkpoint_index = propose(replica, &(struct vxc_command){.op = VXC_OP_EXPIRE, .a = 1});
+        e->checkpoint_ms = now_ms;
+    }
+}
+
+/* The open entry is dropped if the log has run out of space. */
+static void forget_dropped(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_reclaim *e = &replica->reclaim;
+    const uint64_t last_index =
+        vxc_engine_last_index(replica->engine) + (replica->proposals.open_count > 0);
+
+    if (e->proposed_index > last_index) {
+        e->proposed_index = last_index;
+        e->checkpoint_index = e->checkpoint_index > last_index ? 0 : e->checkpoint_index;
+        e->retry_ms = now_ms + RETRY_MS;
+    }
+}
+
+uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_reclaim *e = &replica->reclaim;
+    const uint64_t wait_ms = vxc_fsm_count_reclaimable(replica->options.fsm) ? 0 : UINT64_MAX;
+
+    if (!replica->ready) {
+        return wait_ms;
+    }
+    if (e->term != replica->term) {
+        begin_term(replica);
+    }
+    update_budget(replica, now_ms);
+    forget_dropped(replica, now_ms);
+    if (e->checkpoint_index != 0) {
+        await_checkpoint(replica, now_ms);
+    }
+    if (e->refill_ms != 0 && now_ms >= e->refill_ms) {
+        e->refill_ms = 0;
+        e->budget_rows = vxc_max_u64(e->budget_rows, window_rows(replica));
+    }
+    if (backlog_rows(replica) == 0) {
+        e->window_batches = 1; /* the next backlog may have other rows, on a slower disk */
+        return wait_ms;
+    }
+    if (replica->applied_index >= e->proposed_index && now_ms >= e->retry_ms) {
+        remove_backlog(replica, now_ms);
+    }
+    return vxc_min_u64(wait_ms, e->refill_ms != 0 ? e->refill_ms - now_ms : RETRY_MS);
+}
+
+uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
+{
+    const struct vxc_fsm *fsm = replica->options.fsm;
+
+    if (vxc_fsm_format(fsm) < VXC_FORMAT_EXPIRY || replica->reclaim.term != replica->term) {
+        return 0;
+    }
+    /* The stalls of all entries in flight would add up. */
+    if (replica->reclaim.stalled_us >= VXC_STALL_US_PER_STEP && vxc_fsm_expiry_is_behind(fsm) &&
+        replica->applied_index < replica->reclaim.expiring_index &&
+        !VXC_PLANTED(expiry_stalls_every_entry)) {
+        return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
+    }
+    uint8_t flags = readable_rows(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0;
+
+    if (replica->reclaim.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm)) {
+        flags |= VXC_ENTRY_DEFERS_EXPIRY;
+    }
+    return flags;
+}

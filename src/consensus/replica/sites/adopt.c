@@ -1,0 +1,237 @@
+/* Adoption: the coordinator of a failover copies the end of another member's more recent log.
+ *
+ * Entries keep their index and term, so the result is a log that a primary could have sent. It is
+ * therefore safe before any promise, and the failover can still be refused afterwards. The source
+ * stores nothing. */
+#include "consensus/replica/internal.h"
+
+#include "base/minmax.h"
+
+#include <inttypes.h>
+
+#define CONFLICTS "it conflicts with this node's log"
+#define NO_SPACE  "this node cannot write to its disk"
+
+/* ---- the source ---- */
+
+void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *message)
+{
+    const struct vxc_log *log = replica->options.log;
+    struct vxc_engine_message *m = &message->engine;
+    const uint64_t prev = m->append.prev_index;
+
+    m->type = VXC_ENGINE_APPEND;
+    m->term = vxc_replica_last_term(replica);
+    m->append.prev_term = vxc_log_term(log, prev);
+    m->append.entries = replica->outgoing_entries;
+    if (prev < vxc_log_last_index(log) && prev + 1 >= vxc_log_first_index(log) &&
+        m->append.prev_term != 0) {
+        m->append.count =
+            (uint32_t)vxc_min_u64(vxc_log_last_index(log) - prev, VXC_PEER_ENTRIES_MAX);
+        m->append.count = vxc_replica_collect_entries(replica, m, VXC_FAILOVER_COPY_BYTES, true);
+    }
+    m->peer = message->peer;
+}
+
+/* ---- the coordinator ---- */
+
+/* Entries up to here must stay. */
+static uint64_t committed_index(const struct vxc_replica *replica)
+{
+    const uint64_t applied = vxc_replica_begun_index(replica);
+
+    return vxc_engine_installing(replica->engine)
+               ? applied
+               : vxc_max_u64(applied, vxc_engine_commit_index(replica->engine));
+}
+
+/* The rules of vxc_replica_check_epoch(), as if the entries came from their primary. */
+static bool may_enter_epoch(const struct vxc_replica *replica, uint64_t term)
+{
+    const uint64_t ours = replica->vote.term;
+
+    if (vxc_term_epoch(term) == vxc_term_epoch(ours)) {
+        return vxc_terms_share_epoch(term, ours);
+    }
+    return term < ours || !vxc_engine_is_voter(replica->engine);
+}
+
+/* A primary of a later term than the source's last entry may count on this node's entries. */
+static bool may_truncate(const struct vxc_replica *replica, uint64_t index, uint64_t last_term)
+{
+    return index > committed_index(replica) && vxc_replica_last_term(replica) < last_term &&
+           (replica->vote.term <= last_term ||
+            vxc_term_epoch(replica->vote.term) > vxc_term_epoch(last_term));
+}
+
+/* Returns why the entries from position `first` on cannot be adopted, or NULL. */
+static const char *check_entries(const struct vxc_replica *replica,
+                                 const struct vxc_engine_message *m, uint32_t first)
+{
+    const uint64_t index = m->append.prev_index + 1 + first;
+    uint64_t term = first == 0 ? m->append.prev_term : m->append.entries[first - 1].term;
+
+    if (!may_enter_epoch(replica, m->term) || (index <= vxc_log_last_index(replica->options.log) &&
+                                               !may_truncate(replica, index, m->term))) {
+        return CONFLICTS;
+    }
+    for (uint32_t i = first; i < m->append.count; i++) {
+        const struct vxc_engine_entry *entry = &m->append.entries[i];
+        struct vxc_configuration configuration;
+
+        if (entry->term < term || entry->term > m->term || !may_enter_epoch(replica, entry->term)) {
+            return CONFLICTS;
+        }
+        if (entry->type == VXC_LOG_CHANGE &&
+            (vxc_configuration_decode(entry->payload, &configuration) != 0 ||
+             vxc_configuration_find(&configuration, replica->options.node_id) < 0)) {
+            return "it has removed this node";
+        }
+        term = entry->term;
+    }
+    return vxc_replica_can_store(replica) && !vxc_replica_is_sole_voter(replica) ? NULL : NO_SPACE;
+}
+
+/* The vote must never be older than the log. */
+static int raise_term(struct vxc_replica *replica, uint64_t term)
+{
+    if (term <= replica->vote.term) {
+        return 0;
+    }
+    vxc_replica_discard_older_lag(replica, term);
+    replica->failover.adoption.raised_term = term;
+    return vxc_replica_store_vote(replica, term, 0);
+}
+
+static int store_entries(struct vxc_replica *replica, const struct vxc_engine_message *m,
+                         uint32_t first)
+{
+    struct vxc_log *log = replica->options.log;
+    uint64_t index = m->append.prev_index + 1 + first;
+    int rv = raise_term(replica, m->append.entries[m->append.count - 1].term);
+
+    if (rv == 0 && index <= vxc_log_last_index(log)) {
+        rv = vxc_replica_truncate(replica, index, m->term);
+    }
+    for (uint32_t i = first; rv == 0 && i < m->append.count; i++, index++) {
+        const struct vxc_engine_entry *entry = &m->append.entries[i];
+
+        if (entry->type == VXC_LOG_COMMAND) {
+            vxc_replica_follow_time(replica, index, entry->term, entry->payload);
+        }
+        rv = vxc_log_append(log, index, entry->term, entry->type, entry->payload);
+        replica->unflushed_bytes += rv == 0 ? entry->payload.size + 1 : 0;
+    }
+    vxc_replica_restart_engine(replica);
+    vxc_replica_observe(replica);
+    return rv;
+}
+
+/* The command that starts an epoch is taken only with its configuration, which may lack this
+ * node. */
+static void hold_back_epoch(struct vxc_engine_message *m)
+{
+    const uint32_t count = m->append.count;
+    const uint64_t before = count > 1 ? m->append.entries[count - 2].term : m->append.prev_term;
+
+    m->append.count -= !vxc_terms_share_epoch(before, m->append.entries[count - 1].term);
+}
+
+/* Returns why the adoption has failed, or NULL. */
+static const char *take_entries(struct vxc_replica *replica, struct vxc_engine_message m)
+{
+    const struct vxc_log *log = replica->options.log;
+    struct vxc_adoption *a = &replica->failover.adoption;
+    const char *failure;
+    uint32_t first = 0;
+
+    hold_back_epoch(&m);
+    while (first < m.append.count &&
+           vxc_log_term(log, a->index + 1 + first) == m.append.entries[first].term) {
+        first++;
+    }
+    a->index += m.append.count;
+    if (first == m.append.count) {
+        a->is_done = m.append.count == 0; /* only the command of an incomplete failover is left */
+        return a->is_done && a->goal.last_index > a->index + 1 ? CONFLICTS : NULL;
+    }
+    failure = check_entries(replica, &m, first);
+    if (failure != NULL || (replica->failover.flags & VXC_FAILOVER_DRY_RUN) != 0) {
+        a->is_done = failure == NULL;
+        return failure;
+    }
+    return store_entries(replica, &m, first) == 0 ? NULL : NO_SPACE;
+}
+
+void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
+                                const struct vxc_engine_message *m)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    struct vxc_adoption *a = &f->adoption;
+
+    if (f->phase != VXC_FAILOVER_SURVEY || id != a->source || m->append.prev_index != a->index ||
+        a->is_done || a->failure != NULL) {
+        return;
+    }
+    a->progress_ms = vxc_replica_now_ms(replica);
+    a->due_ms = f->due_ms = 0; /* this node's own survey result is outdated */
+    if (m->append.count == 0) {
+        a->failure = "the entries that this node lacks were compacted";
+    } else if (m->append.prev_term == vxc_log_term(replica->options.log, a->index)) {
+        a->failure = take_entries(replica, *m);
+    } else if (a->index > committed_index(replica)) {
+        a->index = committed_index(replica); /* this node's last entries were superseded */
+    } else {
+        a->failure = CONFLICTS;
+    }
+}
+
+void vxc_replica_begin_adoption(struct vxc_replica *replica, const struct vxc_survey_answer *source)
+{
+    struct vxc_adoption *a = &replica->failover.adoption;
+    const struct vxc_peer_survey_result *r = &source->result;
+
+    *a = (struct vxc_adoption){
+        .source = source->id,
+        .goal = *r,
+        .index = vxc_min_u64(vxc_log_last_index(replica->options.log), r->last_index - 1),
+        .progress_ms = vxc_replica_now_ms(replica),
+        .raised_term = a->raised_term,
+    };
+    if (source->id == replica->options.node_id) {
+        a->failure = NO_SPACE; /* or it would take part, and its log would be kept */
+    } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
+        a->failure = "that member runs an earlier release";
+    } else if ((replica->failover.flags & VXC_FAILOVER_DRY_RUN) == 0) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_FAILOVER_COPIES_LOG,
+                         "source=%" PRIu64 " after=%" PRIu64 " last_index=%" PRIu64, source->id,
+                         a->index, r->last_index);
+    }
+}
+
+int vxc_replica_adopt(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_adoption *a = &replica->failover.adoption;
+    const uint64_t timeout_ms = replica->options.election_timeout_ms;
+    const struct vxc_peer_survey_result own = {.last_index =
+                                                   vxc_log_last_index(replica->options.log),
+                                               .last_term = vxc_replica_last_term(replica)};
+
+    if (a->failure != NULL) {
+        return VXC_ECONFLICT;
+    }
+    if (a->is_done || !vxc_survey_is_more_recent(&a->goal, &own)) {
+        return 0;
+    }
+    if (now_ms - a->progress_ms >= VXC_FAILOVER_COPY_TIMES * timeout_ms) {
+        a->failure = "the transfer has stalled";
+        return VXC_ECONFLICT;
+    }
+    if (now_ms >= a->due_ms) {
+        a->due_ms = now_ms + timeout_ms;
+        vxc_replica_push(replica, a->source,
+                         (struct vxc_peer_message){.type = VXC_PEER_LOG_WANT,
+                                                   .log_want = {.prev_index = a->index}});
+    }
+    return VXC_EBUSY;
+}

@@ -1,0 +1,187 @@
+/* Keeps the epochs (base/site.h) apart. Raft's guarantees hold only within one: a failover may drop
+ * committed entries, and the previous site may still have a primary. */
+#include "consensus/replica/internal.h"
+
+#include "base/check.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+
+#include <inttypes.h>
+
+bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b)
+{
+    return strcmp(vxc_replica_site(replica, a), vxc_replica_site(replica, b)) == 0;
+}
+
+bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        if (newest.members[i].role == VXC_MEMBER_VOTER &&
+            !vxc_replica_share_site(replica, newest.members[i].id, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t vxc_replica_last_term(const struct vxc_replica *replica)
+{
+    return vxc_log_term(replica->options.log, vxc_log_last_index(replica->options.log));
+}
+
+/* An epoch's first entry is the failover command, and the second is its configuration. */
+uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica)
+{
+    const uint64_t last = vxc_log_last_index(replica->options.log);
+    const uint64_t term = last > 1 ? vxc_log_term(replica->options.log, last - 1) : 0;
+
+    return vxc_term_epoch(term != 0 ? term : vxc_replica_last_term(replica));
+}
+
+bool vxc_replica_is_between_epochs(const struct vxc_replica *replica)
+{
+    return vxc_term_epoch(replica->vote.term) > vxc_replica_configured_epoch(replica);
+}
+
+/* A primary's first entry is never a configuration. */
+uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica)
+{
+    const struct vxc_log *log = replica->options.log;
+    const uint64_t configured = vxc_replica_configured_epoch(replica);
+    uint64_t index = vxc_log_last_index(log);
+
+    if (configured <= vxc_fsm_epoch(replica->options.fsm) ||
+        VXC_PLANTED(failover_active_unelected)) {
+        return configured;
+    }
+    while (index > replica->applied_index && vxc_log_type(log, index) == VXC_LOG_CHANGE) {
+        index--;
+    }
+    return vxc_term_epoch(vxc_log_term(log, index - 1)) < configured ? configured - 1 : configured;
+}
+
+bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica)
+{
+    return vxc_term_epoch(replica->vote.term) > vxc_replica_elected_epoch(replica);
+}
+
+uint64_t vxc_replica_epoch(const struct vxc_replica *replica)
+{
+    return vxc_replica_is_primary(replica) ? vxc_term_epoch(replica->vote.term)
+                                           : vxc_fsm_epoch(replica->options.fsm);
+}
+
+bool vxc_replica_is_sole_voter(const struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    return vxc_configuration_sole_voter(&newest, replica->options.node_id);
+}
+
+bool vxc_replica_has_diverged(const struct vxc_replica *replica)
+{
+    return replica->diverged;
+}
+
+int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term)
+{
+    const struct vxc_replica_options *options = &replica->options;
+    struct vxc_error err = {0};
+    int rv;
+
+    if (!vxc_terms_share_epoch(vxc_log_term(options->log, index), term) &&
+        options->on_discard != NULL && !VXC_PLANTED(sites_tail_not_saved) &&
+        options->on_discard(options->data, index, vxc_term_epoch(term)) != 0) {
+        return VXC_ENOSPC;
+    }
+    rv = vxc_log_truncate(options->log, index, &err);
+    if (rv != 0 && !vxc_is_lack(rv)) {
+        vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
+    }
+    if (rv == 0) {
+        replica->flushes = 0; /* none is in flight any more */
+    }
+    return rv;
+}
+
+/* A compacted entry cannot be compared, and counts as different. */
+static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint64_t term)
+{
+    /* The engine commits up to a snapshot before it is installed. */
+    const bool is_pending = vxc_engine_installing(replica->engine) &&
+                            index == replica->install.index && !VXC_PLANTED(installing_diverges);
+    const uint64_t ours =
+        is_pending ? replica->install.term : vxc_log_term(replica->options.log, index);
+
+    return index != 0 && index <= vxc_engine_commit_index(replica->engine) && ours != term;
+}
+
+/* Does the primary of a newer epoch lack an entry that is committed here? */
+static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_message *m)
+{
+    bool differs;
+
+    if (vxc_term_epoch(m->term) <= vxc_fsm_epoch(replica->options.fsm)) {
+        return false;
+    }
+    if (m->type == VXC_ENGINE_IMAGE) {
+        return contradicts(replica, m->image.index, m->image.term);
+    }
+    differs = contradicts(replica, m->append.prev_index, m->append.prev_term);
+    for (uint32_t i = 0; !differs && m->append.entries != NULL && i < m->append.count; i++) {
+        differs = contradicts(replica, m->append.prev_index + 1 + i, m->append.entries[i].term);
+    }
+    return differs;
+}
+
+/* Nothing is recorded: after a crash, the next message shows the same. */
+static void replace_state(struct vxc_replica *replica, const struct vxc_engine_message *m)
+{
+    const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_IMAGE
+                                                     ? m->image.index
+                                                     : vxc_max_u64(m->append.commit_index, 1)};
+
+    replica->diverged = true;
+    vxc_logger_event(replica->options.logger, VXC_LOGGED_EPOCH_DIVERGED,
+                     "epoch=%" PRIu64 " applied_index=%" PRIu64 " primary=%" PRIu64,
+                     vxc_term_epoch(m->term), replica->applied_index, m->peer);
+    if (replica->options.on_install != NULL) {
+        replica->options.on_install(replica->options.data, m->peer, &wanted);
+    }
+}
+
+int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine_message *m)
+{
+    const bool from_primary = m->type == VXC_ENGINE_APPEND || m->type == VXC_ENGINE_IMAGE;
+    const uint64_t ours = replica->vote.term;
+
+    if (!vxc_terms_share_epoch(m->term, ours)) {
+        if (vxc_term_epoch(m->term) == vxc_term_epoch(ours)) {
+            return VXC_ECONFLICT;
+        }
+        /* Only a primary or a candidate proves that a newer epoch has begun. */
+        if (m->term < ours || (!from_primary && m->type != VXC_ENGINE_VOTE)) {
+            return VXC_ECANCELED;
+        }
+        /* A voter of another site may hold the only copies of acknowledged writes. */
+        if (vxc_engine_is_voter(replica->engine) &&
+            (!vxc_replica_share_site(replica, replica->options.node_id, m->peer) ||
+             (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_follows)))) {
+            return VXC_EFOREIGN;
+        }
+    }
+    if (!from_primary) {
+        return 0;
+    }
+    vxc_replica_discard_older_lag(replica, m->term);
+    replica->failover.has_heard_primary = true;
+    replica->failover.primary_heard_ms = vxc_replica_now_ms(replica);
+    if (!replica->diverged && diverges(replica, m) && !VXC_PLANTED(sites_diverged_state_kept)) {
+        replace_state(replica, m);
+    }
+    return replica->diverged ? VXC_ECANCELED : 0;
+}

@@ -1,0 +1,598 @@
+/* The coordinator of a failover, which is any member of the target site.
+ *
+ *   survey   For two election timeouts it polls all members. If one has a more recent log than the
+ *            site, it copies that (adopt.c). Every refusal is decided here.
+ *   promise  A majority of the new voters stores a term of the new epoch, as in an election.
+ *   start    Among those, the member with the most recent log appends the failover command and the
+ *            new configuration in that term (promise.c). An ordinary election follows.
+ *
+ * After a crash the failover is repeated in a higher term. */
+#include "consensus/replica/internal.h"
+
+#include "base/crc.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+
+#include <inttypes.h>
+
+#define UNFINISHED                                                                                 \
+    "the failover has started but is not complete: %s; check vxc site status, and repeat the "     \
+    "failover unless the site is active"
+
+enum { SCAN_BYTES_PER_TURN = 1024 * 1024 }; /* of log: a few milliseconds of reading */
+
+/* What the recent responses say. */
+struct tally {
+    uint32_t members;                            /* of the site */
+    uint32_t count;                              /* of them that take part */
+    uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* of those */
+    const struct vxc_survey_answer *best;        /* of those; NULL = none */
+    uint64_t silent_ms;                          /* the lowest */
+    uint64_t term;                               /* the highest of any member */
+    uint64_t configured_epoch;                   /* likewise */
+    uint64_t site_epoch;                         /* the highest of those that take part */
+    uint64_t rival;                              /* another coordinator; 0 = none */
+};
+
+static uint64_t window_ms(const struct vxc_replica *replica)
+{
+    return (uint64_t)VXC_FAILOVER_SILENCE_TIMES * replica->options.election_timeout_ms;
+}
+
+static const char *own_site(const struct vxc_replica *replica)
+{
+    return vxc_replica_site(replica, replica->options.node_id);
+}
+
+static void finish(struct vxc_replica *replica, const struct vxc_error *err,
+                   const struct vxc_failover *failover)
+{
+    replica->failover.phase = VXC_FAILOVER_IDLE;
+    if (replica->options.on_failover != NULL) {
+        replica->options.on_failover(replica->options.data, err, failover);
+    }
+}
+
+static void give_up(struct vxc_replica *replica, const char *why)
+{
+    struct vxc_error err;
+
+    (void)vxc_error_set(&err, VXC_EUNKNOWN, UNFINISHED, why);
+    finish(replica, &err, NULL);
+}
+
+static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
+{
+    replica->failover.phase = phase;
+    replica->failover.phase_ms = vxc_replica_now_ms(replica);
+    replica->failover.due_ms = 0;
+}
+
+/* The member follows the primary of a completed failover. This node may know that epoch's term, but
+ * lacks its entries, and so cannot tell which site is active. */
+static bool follows_newer_epoch(const struct vxc_replica *replica,
+                                const struct vxc_peer_survey_result *r)
+{
+    const uint64_t epoch = vxc_term_epoch(r->last_term);
+    const uint64_t promised = vxc_term_epoch(replica->vote.term);
+    const uint64_t known =
+        VXC_PLANTED(failover_knows_only_term) ? promised : vxc_replica_elected_epoch(replica);
+
+    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
+           epoch >= promised && epoch > known;
+}
+
+void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
+                                  const struct vxc_peer_survey_result *result)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t sent_ms = result->attempt - f->nonce;
+    uint32_t i = 0;
+
+    while (i < f->answer_count && f->answers[i].id != id) {
+        i++;
+    }
+    if (f->phase == VXC_FAILOVER_IDLE || sent_ms < f->phase_ms ||
+        sent_ms > vxc_replica_now_ms(replica) || i == VXC_CONFIGURATION_MEMBERS_MAX) {
+        return;
+    }
+    if (i == f->answer_count) {
+        f->answers[f->answer_count++] = (struct vxc_survey_answer){.id = id, .first = *result};
+    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term) &&
+               (id != replica->options.node_id || result->term != f->adoption.raised_term)) {
+        f->overtaken = true; /* matters only during the survey */
+    }
+    if (vxc_replica_share_site(replica, id, replica->options.node_id) &&
+        follows_newer_epoch(replica, result)) {
+        f->overtaken = true;
+    }
+    f->answers[i].sent_ms = sent_ms;
+    f->answers[i].result = *result;
+}
+
+static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t self = replica->options.node_id;
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        const uint64_t id = newest.members[i].id;
+        /* A member that will not vote could write the first entries, but never be elected. */
+        const bool promises =
+            f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self) &&
+            (vxc_failover_has_voter(&f->order, id) || VXC_PLANTED(failover_standby_promises));
+        const struct vxc_peer_survey survey = {.attempt = f->nonce + now_ms,
+                                               .promise_term = promises ? f->order.term : 0,
+                                               .dry_run = (f->flags & VXC_FAILOVER_DRY_RUN) != 0};
+
+        if (id == self) {
+            const struct vxc_peer_survey_result own = vxc_replica_on_survey(replica, id, &survey);
+
+            vxc_replica_on_survey_result(replica, id, &own);
+        } else {
+            vxc_replica_push(replica, id,
+                             (struct vxc_peer_message){.type = VXC_PEER_SURVEY, .survey = survey});
+        }
+    }
+}
+
+bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
+                               const struct vxc_peer_survey_result *b)
+{
+    if (VXC_PLANTED(sites_failover_from_any_log)) {
+        return false;
+    }
+    return a->last_term != b->last_term ? a->last_term > b->last_term
+                                        : a->last_index > b->last_index;
+}
+
+static void count_participant(struct tally *t, const struct vxc_survey_answer *a)
+{
+    t->ids[t->count++] = (uint32_t)a->id;
+    t->site_epoch = vxc_max_u64(t->site_epoch, vxc_term_epoch(a->result.term));
+    if (t->best == NULL || vxc_survey_is_more_recent(&a->result, &t->best->result)) {
+        t->best = a;
+    }
+}
+
+static bool is_reachable(const struct vxc_replica *replica, const struct vxc_survey_answer *a,
+                         uint64_t now_ms)
+{
+    return now_ms - a->sent_ms <= replica->options.election_timeout_ms;
+}
+
+static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t self = replica->options.node_id;
+    struct tally t = {.silent_ms = UINT64_MAX};
+
+    t.members = vxc_replica_site_members(replica, self, t.ids);
+    for (uint32_t i = 0; i < f->answer_count; i++) {
+        const struct vxc_survey_answer *a = &f->answers[i];
+        const struct vxc_peer_survey_result *r = &a->result;
+
+        t.term = vxc_max_u64(t.term, r->term);
+        if ((r->flags & VXC_SURVEY_CONFIGURED) != 0) {
+            t.configured_epoch = vxc_max_u64(t.configured_epoch, vxc_term_epoch(r->last_term));
+        }
+        if (f->phase == VXC_FAILOVER_SURVEY && !is_reachable(replica, a, now_ms)) {
+            continue;
+        }
+        t.silent_ms = vxc_min_u64(t.silent_ms, r->silent_ms);
+        t.rival = r->coordinator != 0 && r->coordinator != self ? r->coordinator : t.rival;
+        /* The primary of a newer epoch has reached this node since it last polled itself. */
+        if (a->id == self && vxc_term_epoch(replica->vote.term) > vxc_term_epoch(r->term)) {
+            t.rival = self;
+        }
+        if (vxc_replica_share_site(replica, a->id, self) &&
+            (f->phase == VXC_FAILOVER_SURVEY ? (r->flags & VXC_SURVEY_CANNOT_STORE) == 0
+                                             : (r->flags & VXC_SURVEY_PROMISED) != 0)) {
+            count_participant(&t, a);
+        }
+    }
+    if (t.best != NULL && t.best->result.site_members > t.members) {
+        t.members = t.best->result.site_members;
+    }
+    return t;
+}
+
+static bool has_majority(const struct vxc_replica *replica, const struct tally *t)
+{
+    return t->count > t->members / 2 || VXC_PLANTED(sites_failover_of_minority) ||
+           (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
+}
+
+/* A more recent log in this site has voters elsewhere. */
+static bool missed_switchover(const struct vxc_replica *replica, const struct tally *t)
+{
+    const struct vxc_peer_survey_result own = {.last_index =
+                                                   vxc_log_last_index(replica->options.log),
+                                               .last_term = vxc_replica_last_term(replica)};
+
+    return t->best != NULL && (t->best->result.flags & VXC_SURVEY_OTHER_VOTERS) != 0 &&
+           vxc_survey_is_more_recent(&t->best->result, &own) &&
+           !VXC_PLANTED(failover_missed_switchover);
+}
+
+/* Members of this site have promised a later epoch that none has begun, and so no longer vote in
+ * this node's. */
+static bool is_blocked_by_promises(const struct vxc_replica *replica, const struct tally *t)
+{
+    return replica->leader == 0 && t->site_epoch > vxc_term_epoch(replica->vote.term) &&
+           t->site_epoch > t->configured_epoch;
+}
+
+static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
+{
+    /* The configuration is outdated by a promise, or may never elect a primary. */
+    if (vxc_replica_failover_is_incomplete(replica) ||
+        vxc_replica_other_site_votes(replica, replica->options.node_id)) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
+}
+
+/* VXC_EBUSY: the survey continues. A site that fell silent just now gets a second window. */
+static int judge_survey(const struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
+                        struct vxc_error *err)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t window = window_ms(replica);
+    const uint64_t elapsed_ms = now_ms - f->phase_ms;
+
+    if (elapsed_ms < window) {
+        return VXC_EBUSY;
+    }
+    if (f->overtaken || t->rival != 0) {
+        return vxc_error_set(err, VXC_ELOCKED,
+                             "another failover was started at the same time; see vxc site status");
+    }
+    if (!missed_switchover(replica, t) && !is_blocked_by_promises(replica, t) &&
+        check_not_active(replica, err) != 0) {
+        return VXC_EEXISTS;
+    }
+    if (replica->leader != 0 && t->silent_ms < window &&
+        (f->flags & VXC_FAILOVER_IGNORE_ACTIVE) == 0 &&
+        vxc_replica_share_site(replica, replica->leader, replica->options.node_id)) {
+        return vxc_error_set(err, VXC_ECONFLICT,
+                             "site %s already has the primary: run vxc site switchover %s, which "
+                             "makes its members the only voters and loses nothing",
+                             own_site(replica), own_site(replica));
+    }
+    if (t->silent_ms < window && (f->flags & VXC_FAILOVER_IGNORE_ACTIVE) == 0) {
+        return elapsed_ms <= window + t->silent_ms
+                   ? VXC_EBUSY
+                   : vxc_error_set(err, VXC_ECONFLICT,
+                                   "the active site is reachable (last contact %" PRIu64
+                                   " ms ago): if it has a primary, use vxc site switchover %s, "
+                                   "which loses nothing; otherwise restore its quorum or stop its "
+                                   "nodes; --ignore-active overrides this check",
+                                   t->silent_ms, own_site(replica));
+    }
+    if (t->count > t->members / 2 || (elapsed_ms >= 2 * window && has_majority(replica, t))) {
+        return 0;
+    }
+    return elapsed_ms < 2 * window
+               ? VXC_EBUSY
+               : vxc_error_set(err, VXC_ELIMIT,
+                               "only %" PRIu32 " of the %" PRIu32
+                               " members of site %s are reachable and can write to disk, and a "
+                               "failover requires a majority: start the others, or use "
+                               "--without-majority if they are lost for good",
+                               t->count, t->members, own_site(replica));
+}
+
+/* The most recent log that would be kept. A dry run counts one that it could have adopted. */
+static const struct vxc_peer_survey_result *kept_log(const struct vxc_replica *replica,
+                                                     const struct tally *t)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_peer_survey_result *kept = &t->best->result;
+
+    for (uint32_t i = 0; (f->flags & VXC_FAILOVER_DRY_RUN) != 0 && i < f->answer_count; i++) {
+        const struct vxc_survey_answer *a = &f->answers[i];
+
+        if (a->was_source && a->failure == NULL && vxc_survey_is_more_recent(&a->result, kept)) {
+            kept = &a->result;
+        }
+    }
+    return kept;
+}
+
+/* The reachable member with the most recent log that would be lost, and was not tried yet. */
+static struct vxc_survey_answer *choose_source(struct vxc_replica *replica,
+                                               const struct vxc_peer_survey_result *kept,
+                                               uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    struct vxc_survey_answer *source = NULL;
+
+    for (struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (!a->was_source && is_reachable(replica, a, now_ms) &&
+            vxc_survey_is_more_recent(&a->result, source != NULL ? &source->result : kept)) {
+            source = a;
+        }
+    }
+    return VXC_PLANTED(sites_newer_log_ignored) ? NULL : source;
+}
+
+/* A member that the failover removes keeps its log, but one that stays would follow the new one. */
+static int check_nothing_survives(const struct vxc_replica *replica,
+                                  const struct vxc_peer_survey_result *kept, uint64_t now_ms,
+                                  struct vxc_error *err)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+
+    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (a->failure != NULL && is_reachable(replica, a, now_ms) &&
+            vxc_survey_is_more_recent(&a->first, kept) &&
+            !vxc_replica_failover_removes(replica, a->id)) {
+            return vxc_error_set(err, VXC_ECONFLICT,
+                                 "member %" PRIu64
+                                 " in site %s has a more recent log (index %" PRIu64
+                                 "), which node %" PRIu64
+                                 " cannot copy (%s): send the failover to that member, and then "
+                                 "switch over; or stop that member, keep its data directory for "
+                                 "vxc site lost-writes, and repeat the failover",
+                                 a->id, vxc_replica_site(replica, a->id), a->result.last_index,
+                                 replica->options.node_id, a->failure);
+        }
+    }
+    return 0;
+}
+
+/* VXC_EBUSY: the survey continues, and judges the members and the configuration again. */
+static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    struct vxc_adoption *adoption = &f->adoption;
+    struct vxc_survey_answer *source;
+
+    if (adoption->source != 0 && vxc_replica_adopt(replica, now_ms) == VXC_EBUSY) {
+        return VXC_EBUSY;
+    }
+    for (source = f->answers; source < f->answers + f->answer_count; source++) {
+        source->failure = source->id == adoption->source ? adoption->failure : source->failure;
+    }
+    adoption->source = 0;
+    source = choose_source(replica, kept_log(replica, t), now_ms);
+    if (source == NULL) {
+        return check_nothing_survives(replica, kept_log(replica, t), now_ms, err);
+    }
+    source->was_source = true;
+    vxc_replica_begin_adoption(replica, source);
+    return VXC_EBUSY;
+}
+
+/* Attempts with the same voters share an epoch until one has written its configuration. A member
+ * that promised to the losing attempt can then still follow the winner. */
+static uint64_t choose_term(const struct vxc_peer_failover *order, const struct tally *t)
+{
+    const uint64_t epoch = vxc_term_epoch(t->term);
+    uint16_t tag = 0;
+
+    for (uint32_t i = 0; i < order->voter_count; i++) {
+        uint8_t id[4];
+
+        vxc_store_u32(id, order->voters[i]);
+        tag = (uint16_t)(tag + vxc_crc32(0, id, sizeof id) % 65521);
+    }
+    if (epoch > 1 && t->configured_epoch < epoch &&
+        vxc_terms_share_epoch(t->term, vxc_epoch_first_term(epoch, tag))) {
+        return t->term + 1;
+    }
+    return vxc_epoch_first_term(epoch + 1, tag) + 1;
+}
+
+/* The lag of any member whose log is kept bounds the loss, unless it is of another epoch. */
+static void note_loss(struct vxc_replica *replica, const struct vxc_peer_survey_result *kept)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_clock *clock = replica->options.clock;
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+
+    f->order.unix_ms = clock->wall_us(clock->data) / 1000;
+    f->order.lag_ms = UINT64_MAX;
+    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (a->result.lag_ms != UINT64_MAX && !vxc_survey_is_more_recent(&a->result, kept) &&
+            (vxc_terms_share_epoch(a->result.last_term, kept->last_term) ||
+             VXC_PLANTED(failover_lag_of_any_epoch))) {
+            f->order.lag_ms =
+                vxc_min_u64(f->order.lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
+        }
+    }
+}
+
+static void report_dry_run(struct vxc_replica *replica, const struct tally *t)
+{
+    const struct vxc_peer_survey_result *kept = kept_log(replica, t);
+    struct vxc_configuration next;
+    struct vxc_failover failover;
+
+    note_loss(replica, kept);
+    vxc_replica_plan_epoch(replica, &replica->failover.order, &failover, &next);
+    failover.epoch = vxc_term_epoch(replica->failover.order.term);
+    failover.index = kept->last_index;
+    failover.term = kept->last_term;
+    finish(replica, NULL, &failover);
+}
+
+static void turn_survey(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct tally t = count_answers(replica, now_ms);
+    struct vxc_error err = {0};
+    int rv = judge_survey(replica, &t, now_ms, &err);
+
+    rv = rv != 0 ? rv : adopt_newer_logs(replica, &t, now_ms, &err);
+    if (rv != 0) {
+        if (rv != VXC_EBUSY) {
+            finish(replica, &err, NULL);
+        }
+        return;
+    }
+    f->order = (struct vxc_peer_failover){.silent_ms = t.silent_ms, .voter_count = t.count};
+    memcpy(f->order.voters, t.ids, sizeof t.ids);
+    if (t.count > t.members / 2) {
+        f->order.voter_count =
+            vxc_replica_site_members(replica, replica->options.node_id, f->order.voters);
+    }
+    f->order.term = choose_term(&f->order, &t);
+    if ((f->flags & VXC_FAILOVER_DRY_RUN) != 0) {
+        report_dry_run(replica, &t);
+        return;
+    }
+    f->expected = t.count;
+    f->answer_count = 0;
+    enter(replica, VXC_FAILOVER_PROMISE);
+}
+
+/* Any member may have the most recent log, so a majority suffices only after a while. */
+static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct tally t = count_answers(replica, now_ms);
+    const uint64_t elapsed_ms = now_ms - f->phase_ms;
+
+    if (t.count > f->order.voter_count / 2 && has_majority(replica, &t) &&
+        (t.count >= f->expected || elapsed_ms >= replica->options.election_timeout_ms)) {
+        note_loss(replica, &t.best->result);
+        f->founder = t.best->id;
+        enter(replica, VXC_FAILOVER_START);
+    } else if (elapsed_ms >= window_ms(replica)) {
+        give_up(replica, "too few members of the site have accepted it");
+    }
+}
+
+/* A coordinator that could not store its own promise may still follow the old primary. */
+static bool knows_new_primary(const struct vxc_replica *replica)
+{
+    return replica->leader != 0 &&
+           vxc_term_epoch(replica->vote.term) >= vxc_term_epoch(replica->failover.order.term);
+}
+
+static void turn_start(struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_failover *last = vxc_fsm_last_failover(replica->options.fsm);
+    const uint64_t epoch = vxc_term_epoch(f->order.term);
+
+    if (last != NULL && last->epoch == epoch && vxc_fsm_epoch(replica->options.fsm) == epoch &&
+        replica->leader != 0 && replica->role != VXC_ENGINE_CANDIDATE &&
+        (replica->role != VXC_ENGINE_LEADER || replica->ready)) {
+        finish(replica, NULL, last);
+    } else if (vxc_term_epoch(replica->vote.term) > epoch) {
+        give_up(replica, "another failover has overtaken it");
+    } else if (knows_new_primary(replica)) {
+        if (now_ms - f->phase_ms >= VXC_FAILOVER_APPLY_MS_MAX) {
+            give_up(replica, "this node is still applying the Raft log");
+        }
+    } else if (now_ms - f->phase_ms >= 2 * window_ms(replica)) {
+        give_up(replica, vxc_term_epoch(replica->vote.term) < epoch
+                             ? "this node could not store the new term"
+                             : "the site has not elected a primary");
+    }
+}
+
+static void send_order(struct vxc_replica *replica)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+
+    if (f->founder == replica->options.node_id) {
+        vxc_replica_on_failover(replica, f->founder, &f->order);
+    } else if (!knows_new_primary(replica)) {
+        vxc_replica_push(
+            replica, f->founder,
+            (struct vxc_peer_message){.type = VXC_PEER_FAILOVER, .failover = f->order});
+    }
+}
+
+uint64_t vxc_replica_coordinate(struct vxc_replica *replica)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const enum vxc_failover_phase phase = f->phase;
+    uint64_t now_ms;
+
+    if (phase == VXC_FAILOVER_IDLE) {
+        /* Without a primary, the status must show the sites that a failover would use. */
+        return replica->leader == 0 && vxc_replica_scan_sites(replica, SCAN_BYTES_PER_TURN)
+                   ? 0
+                   : UINT64_MAX;
+    }
+    now_ms = vxc_replica_now_ms(replica);
+    if (now_ms >= f->due_ms) {
+        f->due_ms = now_ms + VXC_FAILOVER_POLL_MS;
+        if (phase == VXC_FAILOVER_START) {
+            send_order(replica);
+        } else {
+            poll_members(replica, now_ms);
+        }
+        return 0; /* the engine may have restarted */
+    }
+    if (phase == VXC_FAILOVER_SURVEY) {
+        turn_survey(replica, now_ms);
+    } else if (phase == VXC_FAILOVER_PROMISE) {
+        turn_promise(replica, now_ms);
+    } else {
+        turn_start(replica, now_ms);
+    }
+    return f->phase != phase ? 0 : f->due_ms - now_ms;
+}
+
+int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t flags,
+                         struct vxc_error *err)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_clock *clock = replica->options.clock;
+    int rv;
+
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
+    if (!vxc_replica_has_sites(replica)) {
+        return vxc_error_set(err, VXC_EUNSUPPORTED,
+                             "the state of node %" PRIu64
+                             " has no sites: a member ran a release without them, or this node "
+                             "never caught up; try another member of the site, or restore a "
+                             "snapshot (docs/operators/recovery.md)",
+                             replica->options.node_id);
+    }
+    rv = vxc_replica_find_site(replica, site, err);
+    if (rv == 0 && strcmp(site, own_site(replica)) != 0) {
+        rv = vxc_error_set(err, VXC_EINVAL,
+                           "node %" PRIu64 " is in site %s: send the failover to a node of site %s",
+                           replica->options.node_id, own_site(replica), site);
+    }
+    if (rv == 0 && f->phase != VXC_FAILOVER_IDLE) {
+        rv =
+            vxc_error_set(err, VXC_ELOCKED, "another failover is in progress; see vxc site status");
+    }
+    /* Another node's configuration may be outdated, which only the survey shows. */
+    if (rv == 0 && replica->role == VXC_ENGINE_LEADER) {
+        rv = check_not_active(replica, err);
+    }
+    if (rv == 0) {
+        clock->random(clock->data, &f->nonce, sizeof f->nonce);
+        f->flags = flags;
+        f->answer_count = 0;
+        f->overtaken = false;
+        f->adoption = (struct vxc_adoption){0};
+        enter(replica, VXC_FAILOVER_SURVEY);
+    }
+    return rv;
+}
+
+void vxc_replica_abort_failover(struct vxc_replica *replica)
+{
+    struct vxc_error err;
+
+    if (replica->failover.phase == VXC_FAILOVER_SURVEY) {
+        (void)vxc_error_set(&err, VXC_ELIMIT,
+                            "this node is stopping or installing a snapshot; repeat the failover");
+        finish(replica, &err, NULL);
+    } else if (replica->failover.phase != VXC_FAILOVER_IDLE) {
+        give_up(replica, "this node is stopping or installing a snapshot");
+    }
+}

@@ -1,0 +1,385 @@
+/* Disk space measurements, and followers without space.
+ *
+ * A follower without headroom reports that to the primary. If the others have enough, it stops
+ * storing entries that grow the state before it would be unable to commit them. It continues when
+ * it has space again, or from an image once most of the data is deleted.
+ *
+ * A node sets aside 3.5 log segments of 1/16 of the disk each, and for deletes 1/32 of the disk
+ * plus 0.4% of the state, within the bounds of limits.h. With LMDB pages of 16 or 32 KiB, deletes
+ * get the size of the state if that is more, up to 48 or 96 MiB. Two segments and the reserve are
+ * preallocated. They grow with use and never shrink. While a single node is small and its log
+ * cannot grow, it rejects requests over VXC_LOG_SEGMENT_SIZE_FIRST, even those that only delete. */
+#include "consensus/replica/internal.h"
+
+#include "base/minmax.h"
+
+enum {
+    MEASURE_MS = 50,      /* between measurements while nothing is committed */
+    QUORUM_WAIT_MS = 500, /* for the other voters to commit an entry that a full follower refuses */
+    /* A rejected write above ORDINARY_WRITE_BYTES marks the disk as full only for this long. */
+    LARGE_REFUSAL_MS = 10 * 1000,
+    ORDINARY_WRITE_BYTES = VXC_MIB,
+};
+
+/* ---- a small node ---- */
+
+void vxc_replica_grow_storage(struct vxc_replica *replica)
+{
+    vxc_store_grow_reserve(replica->options.store);
+    vxc_log_grow(replica->options.log,
+                 replica->options.may_roll_back ? VXC_LOG_SEGMENT_SIZE : VXC_LOG_SEGMENT_SIZE_MIN);
+}
+
+/* Only a single node can refuse every entry that it has no space for. A member of a cluster must be
+ * able to store the largest one, or that entry could block the deletes behind it. */
+static void grow_with_use(struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    if (newest.count != 1 || replica->options.may_roll_back ||
+        replica->freeze.state_bytes >= VXC_STATE_SMALL_BYTES) {
+        vxc_replica_grow_storage(replica);
+    } else if (!vxc_log_is_small(replica->options.log)) {
+        vxc_store_grow_reserve(replica->options.store);
+    }
+}
+
+bool vxc_replica_keeps_log_short(const struct vxc_replica *replica)
+{
+    return replica->space.tight || vxc_log_is_small(replica->options.log);
+}
+
+/* ---- measuring ---- */
+
+static uint64_t unapplied_bytes(const struct vxc_replica *replica)
+{
+    return replica->role == VXC_ENGINE_LEADER
+               ? vxc_proposals_bytes(&replica->proposals)
+               : vxc_log_bytes_after(replica->options.log, replica->applied_index);
+}
+
+static struct vxc_space_backlog backlog_of(const struct vxc_replica *replica)
+{
+    struct vxc_table_stats table;
+
+    vxc_table_stats(replica->options.table, &table);
+    return (struct vxc_space_backlog){.rows = table.dirty_rows + table.frozen_rows,
+                                      .row_bytes = table.dirty_bytes + table.frozen_bytes,
+                                      .entry_bytes = unapplied_bytes(replica)};
+}
+
+/* Whether any write fits, whatever is admitted until the next measurement. */
+static bool has_ample_space(const struct vxc_replica *replica)
+{
+    struct vxc_space_backlog backlog = backlog_of(replica);
+
+    backlog.rows += replica->space.disk.state.live / replica->freeze.page_size;
+    backlog.row_bytes += VXC_DIRTY_BYTES_MAX;
+    backlog.entry_bytes += VXC_LOG_UNCOMMITTED_MAX;
+    return vxc_space_judge(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
+}
+
+/* Deletes that may turn into free space shortly, here or on a follower. */
+static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+    struct vxc_store_stats store = {0};
+
+    if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
+        vxc_store_stats(replica->options.store, &store);
+    }
+    s->shrinking = (s->disk.state.has_garbage || s->disk.state.compacting ||
+                    vxc_fsm_plannable_rows(replica->options.fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
+                   store.pinned_by_pid == 0;
+    s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
+    if (s->disk.state.compacting ||
+        s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
+        s->live_peak = s->disk.state.live;
+        s->shrunk_ms = store.pinned_by_pid == 0 ? now_ms : 0;
+    }
+}
+
+/* Segments that a small node retains are below the base already, so no commit would drop them. */
+static bool trims_early(const struct vxc_replica *replica, const struct vxc_log_stats *log)
+{
+    return vxc_replica_keeps_log_short(replica) &&
+           log->segments > 1 + (replica->space.tight ? 0 : log->segments_trailing);
+}
+
+static void measure(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+    const struct vxc_log *log = replica->options.log;
+    struct vxc_log_stats stats;
+    uint64_t retained;
+
+    s->measured_ms = now_ms;
+    s->measured_index = replica->freeze.committed.index;
+    s->known = vxc_store_space(replica->options.store, &s->disk.state);
+    vxc_log_stats(log, &stats);
+    if (!s->known) {
+        s->tight = stats.no_space;
+        s->trims_early = trims_early(replica, &stats);
+        s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
+        replica->freeze.disk_commit_bytes = UINT64_MAX;
+        return;
+    }
+    s->disk.segment = stats.segment_size;
+    s->disk.log = stats.bytes_on_disk;
+    s->disk.log_dropped = stats.bytes_dropped;
+    s->disk.log_is_one_file = stats.no_space && stats.segments <= 1 && stats.bytes_dropped == 0;
+    /* The next compaction moves the base up to the last commit. */
+    s->retention_max =
+        vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, s->measured_index),
+                                replica->retention.backup_space_bytes);
+    retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
+    s->disk.log -= retained;
+    s->disk.log_dropped += retained;
+    s->disk.log_can_shrink =
+        !replica->freeze.no_space && replica->base_retry_ms == 0 && stats.segments > 1;
+    s->disk.log_is_held = replica->held_index != UINT64_MAX;
+    s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
+    s->recycle_max = vxc_space_recycle_max(&s->disk);
+    vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
+    s->trims_early = trims_early(replica, &stats);
+    s->ample = has_ample_space(replica);
+    replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
+    if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {
+        s->refused_size = vxc_min_u64(s->refused_size, ORDINARY_WRITE_BYTES);
+    }
+    s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
+    track_shrinkage(replica, now_ms);
+}
+
+const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
+                                                struct vxc_space_backlog *backlog)
+{
+    const struct vxc_replica_space *s = &replica->space;
+
+    if (s->measured_index != replica->freeze.committed.index) {
+        measure(replica, vxc_replica_now_ms(replica)); /* the backlog has moved into the file */
+    }
+    if (!s->known || s->ample) {
+        return NULL;
+    }
+    *backlog = backlog_of(replica);
+    return &s->disk;
+}
+
+uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica)
+{
+    const struct vxc_space_backlog backlog = backlog_of(replica);
+
+    return vxc_space_state_bytes(&replica->space.disk, &backlog);
+}
+
+/* Whether a write of this size would be rejected once all pending work is done. */
+static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
+{
+    const struct vxc_admission_facts facts = {
+        .disk = replica->space.known ? &replica->space.disk : NULL,
+        .commit_failed = replica->freeze.no_space,
+    };
+    const struct vxc_admission_request request = {.write_class = VXC_WRITE_GROWTH,
+                                                  .state_bytes = size};
+
+    return vxc_admission_decide(&facts, &request) == VXC_REJECT_DISK_FULL;
+}
+
+bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
+{
+    return replica->space.tight;
+}
+
+/* A follower admits no writes, but would soon decline entries. */
+bool vxc_replica_needs_held_space(const struct vxc_replica *replica)
+{
+    const struct vxc_space_backlog none = {0};
+
+    return vxc_replica_is_stalled(replica, VXC_WAIT_SNAPSHOT) ||
+           (replica->space.known &&
+            vxc_space_judge(&replica->space.disk, &none, 0) == VXC_SPACE_HELD);
+}
+
+bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica)
+{
+    return vxc_space_pinned(&replica->space.disk) != 0 && vxc_replica_needs_held_space(replica);
+}
+
+void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size)
+{
+    replica->space.refused_size = size;
+    replica->space.refused_ms = vxc_replica_now_ms(replica);
+    replica->lacks_total++;
+}
+
+bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
+{
+    return is_full_for(replica, replica->space.refused_size);
+}
+
+/* ---- the other members ---- */
+
+static void report_to_primary(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+
+    if (replica->leader != 0 && now_ms - s->reported_ms >= VXC_PEER_LACK_MS / 4 &&
+        is_full_for(replica, 0)) {
+        s->reported_ms = now_ms;
+        vxc_replica_push(replica, replica->leader,
+                         (struct vxc_peer_message){.type = VXC_PEER_DISK_FULL,
+                                                   .disk_full = {s->disk.state.disk_free}});
+    }
+}
+
+/* A follower that refuses entries for lack of space never reaches the deletes behind them. When
+ * those have halved the state, an image takes it past both. */
+static void offer_smaller_state(struct vxc_replica *replica, uint64_t now_ms)
+{
+    const uint64_t live = replica->space.disk.state.live;
+
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        struct vxc_replica_peer *peer = replica->peers[i];
+
+        peer->live_peak = vxc_max_u64(peer->live_peak, live);
+        if (peer->stored_index >= replica->freeze.committed.index) {
+            peer->live_peak = live;
+        } else if (vxc_replica_peer_shortage(peer, now_ms) == VXC_SHORTAGE_LOG &&
+                   live < peer->live_peak / 2) {
+            peer->live_peak = live;
+            peer->image_wanted = true;
+        }
+    }
+}
+
+/* A follower that paused together with the quorum has not fallen behind. */
+static void note_current_followers(struct vxc_replica *replica, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        if (replica->peers[i]->stored_index >= vxc_engine_commit_index(replica->engine)) {
+            replica->peers[i]->current_ms = now_ms;
+        }
+    }
+}
+
+uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+
+    if (now_ms - s->measured_ms >= MEASURE_MS ||
+        s->measured_index != replica->freeze.committed.index) {
+        measure(replica, now_ms);
+        grow_with_use(replica);
+        if (replica->role == VXC_ENGINE_LEADER) {
+            note_current_followers(replica, now_ms);
+            offer_smaller_state(replica, now_ms);
+        } else {
+            report_to_primary(replica, now_ms);
+        }
+    }
+    replica->freeze.syncs_always = s->trims_early;
+    if (s->trims_early) {
+        vxc_freeze_want(&replica->freeze, replica->applied_index);
+    }
+    return s->tight ? VXC_PEER_LACK_MS / 4 : UINT64_MAX;
+}
+
+bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index)
+{
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+
+    for (uint32_t i = 0; replica->role == VXC_ENGINE_LEADER && i < replica->peers_count; i++) {
+        const struct vxc_replica_peer *peer = replica->peers[i];
+
+        if (peer->stored_index < index && peer->heard &&
+            !vxc_replica_is_remote_standby(replica, peer->id) &&
+            now_ms - vxc_max_u64(peer->stored_ms, peer->current_ms) <
+                replica->options.election_timeout_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the primary ---- */
+
+bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica)
+{
+    return replica->proposals.open_ops * replica->freeze.page_size >=
+           replica->freeze.disk_commit_bytes;
+}
+
+/* ---- a follower ---- */
+
+static bool entry_grows(const struct vxc_engine_entry *entry)
+{
+    struct vxc_entry_head head;
+    struct vxc_command command;
+    struct vxc_slice bytes;
+    struct vxc_slice rest;
+
+    if (entry->type != VXC_LOG_COMMAND || vxc_entry_read_head(entry->payload, &head, &rest) != 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < head.count && vxc_entry_next(&rest, &bytes) == 0; i++) {
+        if (vxc_command_decode(bytes, &command) == 0 &&
+            vxc_write_class_grows(vxc_write_class_of(&command))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first entry of the append for which there is no space; its count if there is none. */
+static uint32_t first_without_space(const struct vxc_replica *replica,
+                                    const struct vxc_engine_message *message)
+{
+    const struct vxc_space_backlog backlog = backlog_of(replica);
+    const uint64_t last_index = vxc_log_last_index(replica->options.log);
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < message->append.count; i++) {
+        const struct vxc_engine_entry *entry = &message->append.entries[i];
+
+        size += entry->payload.size;
+        if (message->append.prev_index + 1 + i > last_index &&
+            !vxc_space_can_follow(&replica->space.disk, &backlog, size) && entry_grows(entry)) {
+            return i;
+        }
+    }
+    return message->append.count;
+}
+
+void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_message *message)
+{
+    struct vxc_replica_space *s = &replica->space;
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
+    uint64_t index;
+    uint32_t count;
+
+    if (!s->known || message->append.prev_index > vxc_log_last_index(replica->options.log)) {
+        return;
+    }
+    count = first_without_space(replica, message);
+    if (count == message->append.count) {
+        return;
+    }
+    index = message->append.prev_index + 1 + count;
+    if (index != s->declined_index) {
+        s->declined_index = index;
+        s->declined_ms = now_ms;
+    }
+    if (index > message->append.commit_index) {
+        if (now_ms - s->declined_ms >= QUORUM_WAIT_MS) {
+            return; /* the majority needs this node, and every delete waits behind the entry */
+        }
+    } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
+               is_full_for(replica, message->append.entries[count].payload.size)) {
+        vxc_replica_record_refusal(replica, message->append.entries[count].payload.size);
+        vxc_replica_tell_lack(replica, message->peer, VXC_ENOSPC);
+    }
+    vxc_freeze_want(&replica->freeze, replica->applied_index);
+    message->append.count = count;
+}

@@ -1,0 +1,82 @@
+/* The feed: events that await delivery. It is local to a node and not part of the state.
+ *
+ * Applying a command appends its event once to the chain of each topic that it concerns, and wakes
+ * the subscribers that had reached the end. Everything else happens when a subscriber pulls, at its
+ * own pace: it merges the chains of its session's watches into the order (index, ordinal, watch).
+ * The backlog therefore grows with the number of events, not with events times watchers.
+ *
+ * A subscriber that does not take deltas gets full lists, and may get one in place of several:
+ *   registrations  consecutive changes of an address are merged, and the list is the current one
+ *   members        each event has its exact list, but old events are skipped when the lists of all
+ *                  watchers would exceed VXC_MEMBER_LIST_BYTES_MAX
+ *
+ * Loop thread only. Out of memory is fatal, as everywhere in the state machine.
+ */
+#ifndef VXC_FSM_EVENTS_FEED_H
+#define VXC_FSM_EVENTS_FEED_H
+
+#include "fsm/fsm.h"
+
+/* The events for one connection, which may serve several sessions one after another. */
+struct vxc_subscriber;
+
+struct vxc_feed_stats {
+    uint64_t sequence;     /* of the newest event; counts from 1 in each process */
+    uint64_t bytes;        /* memory of the backlog */
+    uint64_t queued_total; /* bytes of events ever added to it */
+    size_t ready;          /* subscribers that vxc_feed_take_ready() would return */
+};
+const struct vxc_feed_stats *vxc_feed_stats(const struct vxc_fsm *fsm);
+/* An old value that would take the backlog above `bytes` is lost; its watchers get a resync. */
+void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes);
+
+/* `owner` is what vxc_feed_take_ready() returns for it. Free it before the state machine. */
+struct vxc_subscriber *vxc_subscriber_create(struct vxc_fsm *fsm, void *owner);
+void vxc_subscriber_free(struct vxc_subscriber *subscriber); /* accepts NULL */
+void vxc_subscriber_set_deltas(struct vxc_subscriber *subscriber, bool deltas);
+
+/* Queues the future events of a live session that has no subscriber, instead of those of another
+ * session. Must not be called while an entry is paused. */
+void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session);
+/* Right after start: also queues the session's events after `last_index`. VXC_ERESYNC when they are
+ * no longer all kept; then none is queued. */
+int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index);
+/* Queues no further events. Those already queued can still be pulled. */
+void vxc_subscriber_stop(struct vxc_subscriber *subscriber);
+
+enum vxc_feed_status {
+    VXC_FEED_EVENT,
+    VXC_FEED_AGAIN, /* one step was done without yielding an event */
+    VXC_FEED_EMPTY, /* nothing is queued up to that sequence */
+    VXC_FEED_WAIT,  /* the next list needs the paused entry to proceed */
+    VXC_FEED_LOST,  /* the rest of a replay, or an old value, is gone: resume the session again */
+};
+
+/* What a map watch learns about the previous state of an entry. Stored in its row. */
+enum vxc_watch_detail {
+    VXC_DETAIL_NONE = 0,
+    VXC_DETAIL_EXISTED = 1,
+    VXC_DETAIL_OLD_VALUE = 2, /* and whether it existed */
+};
+
+struct vxc_delivery {
+    const struct vxc_event *event; /* borrowed until the subscriber's next call */
+    uint64_t watch;                /* 0 for an event to the session itself */
+    bool as_list;                  /* to be sent with vxc_fsm_event_view() */
+    enum vxc_watch_detail detail;  /* of the watch */
+};
+
+/* Takes one step of bounded cost towards the next event whose sequence is at most `until`. */
+enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint64_t until,
+                                         struct vxc_delivery *delivery);
+/* Sequence of the oldest queued event; UINT64_MAX when there is none. */
+uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber);
+
+/* A subscriber becomes ready when its first event is queued, and by this call. `urgent` puts it
+ * first; so does an event to the session itself. */
+void vxc_subscriber_set_ready(struct vxc_subscriber *subscriber, bool urgent);
+/* The owner of the first ready subscriber, which is then no longer ready; NULL when there is none.
+ */
+void *vxc_feed_take_ready(struct vxc_fsm *fsm);
+
+#endif

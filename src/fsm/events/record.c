@@ -1,0 +1,41 @@
+#include "fsm/events/record.h"
+
+#include "fsm/memory.h"
+
+/* Moves *part behind the bytes already taken; one that was not given stays not given. */
+static uint8_t *take_in(struct vxc_slice *part, uint8_t *at)
+{
+    if (part->data == NULL) {
+        return at;
+    }
+    if (part->size != 0) {
+        memcpy(at, part->data, part->size);
+    }
+    part->data = at;
+    return at + part->size;
+}
+
+struct vxc_event_record *vxc_event_record_create(const struct vxc_event *event)
+{
+    const size_t size = sizeof(struct vxc_event_record) + event->name.size + event->key.size +
+                        event->value.size + event->view.size;
+    struct vxc_event_record *record = vxc_must_realloc(NULL, 1, size);
+    uint8_t *at = record->bytes;
+
+    record->event = *event;
+    record->size = size;
+    record->references = 1;
+    record->queued = 0;
+    at = take_in(&record->event.name, at);
+    at = take_in(&record->event.key, at);
+    at = take_in(&record->event.value, at);
+    (void)take_in(&record->event.view, at); /* the last part; also old_value */
+    return record;
+}
+
+void vxc_event_record_release(struct vxc_event_record *record)
+{
+    if (record != NULL && --record->references == 0) {
+        vxc_free(record);
+    }
+}

@@ -1,0 +1,39 @@
+/* The ring of recent events that are not part of the state: changes of watched data and what
+ * sessions were told about themselves. Every node fills its own while applying, so that a client
+ * finds its missed events at whichever node is the primary. Bounded by bytes_max; the
+ * oldest go first. It is empty after a start, and then knows from which index on it is complete.
+ */
+#ifndef VXC_FSM_EVENTS_RING_H
+#define VXC_FSM_EVENTS_RING_H
+
+#include "fsm/events/record.h"
+
+struct vxc_event_ring {
+    uint64_t complete_after; /* every event with a higher log index is here, unless filtered */
+    uint64_t bytes;
+    uint64_t bytes_max;
+    struct vxc_event_record **records; /* in order of (index, ordinal), round the end */
+    size_t capacity;                   /* a power of two */
+    size_t head;
+    size_t count;
+};
+
+void vxc_event_ring_init(struct vxc_event_ring *ring, uint64_t complete_after);
+void vxc_event_ring_deinit(struct vxc_event_ring *ring);
+
+/* Takes a reference of its own. */
+void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *record);
+
+/* The number of events before `place`. */
+size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc_event_place place);
+
+/* Visits the `count` oldest events, newest first, and removes those that `keep` rejects. The caller
+ * must record these gaps. Returns how many it kept. */
+size_t vxc_event_ring_filter(struct vxc_event_ring *ring, size_t count, void *data,
+                             bool (*keep)(void *data, const struct vxc_event *event));
+
+/* A new reference to the first event at or after `from`; NULL when there is none. */
+struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
+                                             struct vxc_event_place from);
+
+#endif

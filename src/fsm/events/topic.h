@@ -1,0 +1,82 @@
+/* Topics: the index of what is watched. A topic is a whole object, or one key of an object. An
+ * event finds its watches with at most two lookups, however many other keys are watched.
+ *
+ * The members and the registrations of a namespace are objects without a name; their keys are node
+ * ids and addresses. */
+#ifndef VXC_FSM_EVENTS_TOPIC_H
+#define VXC_FSM_EVENTS_TOPIC_H
+
+#include "fsm/state.h"
+
+enum { VXC_WATCH_KINDS = VXC_WATCH_REGISTRATIONS };
+
+/* The events of one topic that await delivery (feed.c). */
+struct vxc_chain {
+    LIST_HEAD(, vxc_feed_cursor) idle; /* cursors that have reached the end */
+    struct vxc_feed_link *tail;        /* NULL when all have */
+    uint32_t list_readers;             /* cursors of subscribers that need full lists */
+};
+
+/* Detaches the events that cursors of removed watches have yet to deliver. */
+void vxc_chain_deinit(struct vxc_chain *chain);
+
+struct vxc_topic {
+    struct vxc_topic *object; /* NULL: this is the whole object */
+    enum vxc_watch_kind kind;
+    uint64_t namespace_id;
+    struct vxc_slice name; /* of the object, or the key; points into bytes */
+    uint64_t hash;
+    struct vxc_topic *next;          /* in its bucket */
+    size_t references;               /* its watches, muted ones too, and its keys */
+    LIST_HEAD(, vxc_watch) watches;  /* that are not muted */
+    LIST_HEAD(, vxc_topic) keys;     /* of an object */
+    LIST_ENTRY(vxc_topic) of_object; /* of a key */
+    struct vxc_chain chain;
+    struct vxc_history_marks history;
+    uint64_t since_ms;             /* of a whole map: since when it has had a watch */
+    uint32_t old_value_watches;    /* among `watches` */
+    uint64_t old_value_lost_index; /* of the newest event that lacks the old value for them */
+    uint8_t bytes[];
+};
+
+struct vxc_topics {
+    struct vxc_topic **buckets;
+    size_t bucket_count; /* a power of two */
+    size_t count;
+    size_t objects_of_kind[VXC_WATCH_KINDS + 1];
+};
+
+/* NULL when nobody watches it. */
+struct vxc_topic *vxc_topic_find(const struct vxc_topics *topics, enum vxc_watch_kind kind,
+                                 uint64_t namespace_id, struct vxc_slice name);
+struct vxc_topic *vxc_topic_find_key(const struct vxc_topics *topics,
+                                     const struct vxc_topic *object, struct vxc_slice key);
+/* A new reference to the topic of that key, or of the whole object if key.data is NULL. */
+struct vxc_topic *vxc_topic_acquire(struct vxc_topics *topics, enum vxc_watch_kind kind,
+                                    uint64_t namespace_id, struct vxc_slice name,
+                                    struct vxc_slice key);
+void vxc_topic_release(struct vxc_topics *topics, struct vxc_topic *topic);
+void vxc_topics_deinit(struct vxc_topics *topics); /* after all were released */
+
+/* Iterates over the topics that an event concerns: start with `after` = NULL. NULL at the end. A
+ * whole object being cleared or destroyed concerns every key of it. */
+struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
+                                 const struct vxc_topic *after);
+
+/* The topic of the whole object. */
+static inline struct vxc_topic *vxc_topic_object(struct vxc_topic *topic)
+{
+    return topic->object != NULL ? topic->object : topic;
+}
+
+static inline bool vxc_watch_is_of_state(enum vxc_watch_kind kind)
+{
+    return kind == VXC_WATCH_MEMBERS || kind == VXC_WATCH_REGISTRATIONS;
+}
+
+static inline bool vxc_event_concerns_all_keys(const struct vxc_event *event)
+{
+    return event->type == VXC_EVENT_CLEAR || event->type == VXC_EVENT_DESTROY;
+}
+
+#endif

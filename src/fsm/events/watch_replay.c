@@ -1,0 +1,297 @@
+/* Replay: gives a session what it missed or says that it cannot, never less.
+ *
+ * An event is replayed to a watch only if it stands behind the place where the watch was added.
+ * What a session is told about itself leaves its index in the lease, so that after a restart, when
+ * the ring is empty, only those resynchronise who may have missed something.
+ *
+ * The history is read one event per step, because thousands of sessions resume together after a
+ * failover. It may be trimmed between two steps.
+ */
+#include "fsm/events/watch_internal.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/memory.h"
+
+#include <stdlib.h>
+
+/* The ring, or the event rows of one namespace. */
+struct source {
+    bool is_ring;
+    uint64_t namespace_id;
+    uint64_t needed_after;         /* the session needs its events with a higher index */
+    struct vxc_event_place from;   /* where the search for `next` starts */
+    struct vxc_event_record *next; /* NULL: not yet searched */
+    uint64_t complete_after;       /* of the source, when it last was known to suffice */
+};
+
+struct replay_watch {
+    uint64_t topic_hash;
+    uint64_t id;
+};
+
+struct vxc_replay {
+    struct vxc_fsm *fsm;
+    uint64_t session;
+    uint32_t removals;          /* of the session's watches, at the start */
+    struct vxc_event_place end; /* events from here on arrive through the feed */
+    struct source *sources;
+    size_t source_count;
+    struct replay_watch *watches; /* of the session; sorted once there is an event */
+    size_t watch_count;
+    bool sorted;
+    struct vxc_event_record *record; /* being replayed … */
+    uint64_t *recipients;            /* … to these watches, by id; 0 is the session itself */
+    size_t recipient_count;
+    size_t recipient_next;
+};
+
+static uint64_t complete_after(const struct vxc_replay *replay, const struct source *source)
+{
+    const struct vxc_watch_set *set = replay->fsm->watches;
+
+    return source->is_ring ? set->ring.complete_after
+                           : vxc_event_rows_complete_after(&set->rows, source->namespace_id);
+}
+
+/* ---- starting ---- */
+
+static void need(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id, uint64_t after)
+{
+    struct source *source = replay->sources;
+
+    while (source < replay->sources + replay->source_count &&
+           (source->is_ring != is_ring || source->namespace_id != namespace_id)) {
+        source++;
+    }
+    if (source == replay->sources + replay->source_count) {
+        replay->sources =
+            vxc_must_realloc(replay->sources, ++replay->source_count, sizeof *replay->sources);
+        source = &replay->sources[replay->source_count - 1];
+        *source = (struct source){is_ring, namespace_id, .needed_after = after};
+    }
+    source->needed_after = vxc_min_u64(source->needed_after, after);
+}
+
+/* False if an event that one of them needs has expired. */
+static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
+{
+    const size_t count =
+        (size_t)vxc_session_owned_count(replay->fsm, replay->session, VXC_OWNED_WATCH);
+    bool complete = true;
+
+    replay->watches = vxc_must_calloc(count, sizeof *replay->watches);
+    replay->recipients = vxc_must_calloc(count, sizeof *replay->recipients);
+    for (const struct vxc_watch *watch = LIST_FIRST(&vxc_session_watches(session)->list);
+         watch != NULL; watch = LIST_NEXT(watch, of_session)) {
+        const bool is_ring = !vxc_watch_is_of_state(watch->topic->kind);
+        const uint64_t before = watch->added.index == 0 ? 0 : watch->added.index - 1;
+        const uint64_t after = vxc_max_u64(before, last_index);
+
+        vxc_check(replay->watch_count < count);
+        replay->watches[replay->watch_count++] =
+            (struct replay_watch){watch->topic->hash, watch->id};
+        need(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
+        complete =
+            complete && watch->topic->history.expired_index <= after &&
+            (watch->detail != VXC_DETAIL_OLD_VALUE || watch->topic->old_value_lost_index <= after);
+    }
+    return complete;
+}
+
+int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
+                      uint64_t last_index, struct vxc_replay **created)
+{
+    struct vxc_replay *replay = vxc_must_calloc(1, sizeof *replay);
+    /* A higher index is of a history that is not ours. */
+    bool complete = last_index <= fsm->applied_index;
+
+    replay->fsm = fsm;
+    replay->session = id;
+    replay->removals = vxc_session_watches(session)->removals;
+    replay->end = (struct vxc_event_place){fsm->applied_index + 1, fsm->ordinal};
+    fsm->watches->replays++;
+    complete = add_watches(replay, session, last_index) && complete;
+    if (vxc_session_notified_index(session) > last_index) {
+        need(replay, true, 0, last_index);
+        complete = complete && vxc_session_watches(session)->history.expired_index <= last_index;
+    }
+    for (size_t i = 0; i < replay->source_count; i++) {
+        struct source *source = &replay->sources[i];
+
+        source->from = (struct vxc_event_place){source->needed_after + 1,
+                                                source->is_ring && VXC_PLANTED(lost_watch_event)};
+        source->complete_after = complete_after(replay, source);
+        complete = complete && source->complete_after <= source->needed_after;
+    }
+    complete = complete || VXC_PLANTED(resync_not_told);
+    if (!complete || replay->source_count == 0) {
+        vxc_replay_free(replay);
+        replay = NULL;
+    }
+    *created = replay;
+    return complete ? 0 : VXC_ERESYNC;
+}
+
+void vxc_replay_free(struct vxc_replay *replay)
+{
+    if (replay == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < replay->source_count; i++) {
+        vxc_event_record_release(replay->sources[i].next);
+    }
+    vxc_event_record_release(replay->record);
+    replay->fsm->watches->replays--;
+    vxc_free(replay->sources);
+    vxc_free(replay->watches);
+    vxc_free(replay->recipients);
+    vxc_free(replay);
+}
+
+/* ---- the recipients of an event ---- */
+
+static int compare_u64(const void *a, const void *b) /* also replay_watch, by its first member */
+{
+    const uint64_t left = *(const uint64_t *)a;
+    const uint64_t right = *(const uint64_t *)b;
+
+    return left < right ? -1 : left > right;
+}
+
+/* Adds a watch of the session if it is of that topic, or of a key of it when `keys` is set. */
+static void add_recipient(struct vxc_replay *replay, const struct vxc_watch *watch,
+                          const struct vxc_topic *topic, bool keys)
+{
+    if ((watch->topic == topic || (keys && watch->topic->object == topic)) &&
+        !vxc_event_is_before(vxc_event_place_of(&replay->record->event), watch->added)) {
+        replay->recipients[replay->recipient_count++] = watch->id;
+    }
+}
+
+static void add_recipients(struct vxc_replay *replay, const struct vxc_topic *topic, bool keys)
+{
+    size_t low = 0;
+    size_t high = keys ? 0 : replay->watch_count;
+
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+
+        if (replay->watches[middle].topic_hash < topic->hash) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < replay->watch_count && (keys || replay->watches[low].topic_hash == topic->hash);
+         low++) {
+        add_recipient(replay, vxc_watch_find(replay->fsm->watches, replay->watches[low].id), topic,
+                      keys);
+        replay->fsm->extra_work++;
+    }
+}
+
+static void find_recipients(struct vxc_replay *replay)
+{
+    const struct vxc_topics *topics = &replay->fsm->watches->topics;
+    const struct vxc_event *event = &replay->record->event;
+    const bool all_keys = vxc_event_concerns_all_keys(event);
+
+    replay->recipient_count = replay->recipient_next = 0;
+    if (event->kind == 0) {
+        replay->recipients[0] = 0;
+        replay->recipient_count = event->session == replay->session;
+        return;
+    }
+    if (!replay->sorted) {
+        qsort(replay->watches, replay->watch_count, sizeof *replay->watches, compare_u64);
+        replay->sorted = true;
+    }
+    for (const struct vxc_topic *topic = vxc_topic_next(topics, event, NULL); topic != NULL;
+         topic = all_keys ? NULL : vxc_topic_next(topics, event, topic)) {
+        add_recipients(replay, topic, all_keys);
+    }
+    qsort(replay->recipients, replay->recipient_count, sizeof *replay->recipients, compare_u64);
+}
+
+/* ---- reading ---- */
+
+/* Finds the next event of a source. False when it may have been dropped. */
+static bool search(struct vxc_replay *replay, struct source *source)
+{
+    struct vxc_watch_set *set = replay->fsm->watches;
+    const uint64_t now = complete_after(replay, source);
+
+    if (source->next != NULL || !vxc_event_is_before(source->from, replay->end)) {
+        return true;
+    }
+    if (now != source->complete_after && now >= source->from.index) {
+        return false;
+    }
+    source->next = source->is_ring ? vxc_event_ring_find(&set->ring, source->from)
+                                   : vxc_event_rows_find(replay->fsm, &set->rows,
+                                                         source->namespace_id, source->from);
+    if (source->next == NULL ||
+        !vxc_event_is_before(vxc_event_place_of(&source->next->event), replay->end)) {
+        vxc_event_record_release(source->next);
+        source->next = NULL;
+        source->from = replay->end;
+    }
+    return replay->fsm->damage.code == 0;
+}
+
+/* Merges the sources in the order of their places. */
+static enum vxc_feed_status read_next(struct vxc_replay *replay)
+{
+    struct source *first = NULL;
+
+    for (size_t i = 0; i < replay->source_count; i++) {
+        struct source *source = &replay->sources[i];
+
+        if (!search(replay, source)) {
+            return VXC_FEED_LOST;
+        }
+        if (source->next != NULL &&
+            (first == NULL || vxc_event_is_before(vxc_event_place_of(&source->next->event),
+                                                  vxc_event_place_of(&first->next->event)))) {
+            first = source;
+        }
+    }
+    if (first == NULL) {
+        return VXC_FEED_EMPTY;
+    }
+    vxc_event_record_release(replay->record);
+    replay->record = first->next;
+    first->next = NULL;
+    first->from = vxc_event_place_of(&replay->record->event);
+    first->from.ordinal++;
+    find_recipients(replay);
+    return VXC_FEED_AGAIN;
+}
+
+/* Without a removed watch, its missed events could not be told from those of others. */
+static bool has_all_watches(const struct vxc_replay *replay)
+{
+    struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);
+
+    return session != NULL && vxc_session_watches(session)->removals == replay->removals;
+}
+
+enum vxc_feed_status vxc_replay_peek(struct vxc_replay *replay, struct vxc_event_record **record,
+                                     const struct vxc_watch **watch)
+{
+    if (!has_all_watches(replay)) {
+        return VXC_FEED_LOST;
+    }
+    if (replay->recipient_next == replay->recipient_count) {
+        return read_next(replay);
+    }
+    *record = replay->record;
+    *watch = vxc_watch_find(replay->fsm->watches, replay->recipients[replay->recipient_next]);
+    return VXC_FEED_EVENT;
+}
+
+void vxc_replay_pop(struct vxc_replay *replay)
+{
+    replay->recipient_next++;
+}

@@ -1,0 +1,515 @@
+/* The horizon is normally the stamp. An entry must not disappear before its event, so if a log
+ * entry cannot send all events, the horizon stops at a deadline and the next one continues there.
+ * The row 'x' of `cluster` then has the key of that deadline.
+ *
+ * In format 6 that delays all maps. From format 7 on it delays only watched ones, and a map that
+ * keeps it busy gets a lane: a horizon of its own, which the common one passes. Lanes share the
+ * events equally. The row 'y' has them, in the order of service:
+ *
+ *   map id u64 | time of its last deadline that the common horizon has passed u64 |
+ *   key of the first deadline that the lane has not passed (u32 length + bytes)
+ */
+#include "fsm/expiry/horizon.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/expiry/expiry.h"
+#include "fsm/memory.h"
+#include "fsm/objects/element.h"
+#include "fsm/objects/marked_names.h"
+#include "fsm/prefetch_step.h"
+
+/* All are part of state format 7. */
+enum {
+    /* Further busy maps share the common horizon. Every entry rewrites the row of the lanes. */
+    LANES_MAX = 256,
+    /* While events are late, a map with more deadlines than this in one entry gets a lane. */
+    DEADLINES_BEFORE_LANE = 4,
+    /* Passing this many rows of one map and millisecond costs as much as seeking past the rest. */
+    ROWS_BEFORE_SEEK = 16,
+};
+
+struct lane {
+    uint64_t map;
+    uint64_t last_ms;
+    struct vxc_row_key next;
+};
+
+static size_t lane_count(const struct vxc_buffer *lanes)
+{
+    return lanes->size / sizeof(struct lane);
+}
+
+static struct lane *lane_at(const struct vxc_buffer *lanes, size_t position)
+{
+    return (struct lane *)(void *)lanes->data + position;
+}
+
+static struct lane *find_lane(const struct vxc_buffer *lanes, uint64_t map)
+{
+    for (size_t i = 0; i < lane_count(lanes); i++) {
+        if (lane_at(lanes, i)->map == map) {
+            return lane_at(lanes, i);
+        }
+    }
+    return NULL;
+}
+
+/* ---- rows ---- */
+
+static struct vxc_slice horizon_key(void)
+{
+    return vxc_slice_of_string("x");
+}
+
+static struct vxc_slice lanes_key(void)
+{
+    return vxc_slice_of_string("y");
+}
+
+static bool load_position(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_row_key *position)
+{
+    struct vxc_deadline deadline;
+
+    if (key.size > sizeof position->data || !vxc_deadline_decode(key, &deadline)) {
+        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
+        return false;
+    }
+    vxc_row_key_set(position, key);
+    return true;
+}
+
+void vxc_horizon_load(struct vxc_fsm *fsm)
+{
+    struct vxc_slice body;
+
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, horizon_key(), &body) == 0 &&
+        load_position(fsm, body, &fsm->horizon)) {
+        fsm->next_expiry_ms = vxc_load_be64(fsm->horizon.data);
+    }
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, lanes_key(), &body) != 0) {
+        return;
+    }
+    for (struct vxc_reader reader = vxc_reader(body); vxc_reader_left(&reader) > 0;) {
+        struct lane lane = {.map = vxc_reader_u64(&reader)};
+
+        lane.last_ms = vxc_reader_u64(&reader);
+        if (!load_position(fsm, vxc_reader_bytes(&reader), &lane.next)) {
+            return;
+        }
+        vxc_must(vxc_buffer_append(&fsm->lanes, &lane, sizeof lane));
+    }
+}
+
+/* An empty body removes the row. */
+static void store_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                      bool existed)
+{
+    if (body.size != 0) {
+        vxc_table_put(fsm->table, VXC_DB_CLUSTER, key, body, vxc_slice(NULL, 0));
+    } else if (existed) {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, key);
+    }
+}
+
+static void store_lanes(struct vxc_fsm *fsm, bool existed)
+{
+    struct vxc_buffer body = {0};
+
+    for (size_t i = 0; i < lane_count(&fsm->lanes); i++) {
+        const struct lane *lane = lane_at(&fsm->lanes, i);
+
+        vxc_must(vxc_buffer_put_u64(&body, lane->map));
+        vxc_must(vxc_buffer_put_u64(&body, lane->last_ms));
+        vxc_must(vxc_buffer_put_bytes(&body, vxc_row_key_slice(&lane->next)));
+    }
+    store_row(fsm, lanes_key(), vxc_buffer_slice(&body), existed);
+    vxc_buffer_free(&body);
+}
+
+/* ---- maps ---- */
+
+struct map {
+    uint64_t id;
+    bool is_watched;
+    uint64_t since_ms; /* what was due by then had expired before the first watch */
+    struct vxc_object_header header;
+};
+
+/* Keeps *map if it is the same one, because its deadlines are often adjacent. */
+static void look_up(struct vxc_fsm *fsm, struct map *map, uint64_t id)
+{
+    const struct vxc_object_header *header = &map->header;
+
+    if (map->id != id) {
+        map->id = id;
+        map->is_watched =
+            vxc_object_peek(fsm, VXC_WATCH_MAP, id, &map->header) &&
+            vxc_map_watched_since(fsm, header->namespace_id, header->name, &map->since_ms) &&
+            !vxc_object_is_marked(fsm, header->namespace_id, header->name, id);
+    }
+}
+
+/* Whether the entry stays visible until a horizon passes it. */
+static bool is_held(struct vxc_fsm *fsm, struct map *map, const struct vxc_deadline *deadline)
+{
+    look_up(fsm, map, vxc_load_be64(deadline->row.data));
+    return map->is_watched && deadline->due_ms > map->since_ms &&
+           map->header.generation == vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE);
+}
+
+/* Of an entry that is held. Only its row has the whole of a long key. */
+static bool has_event(const struct vxc_fsm *fsm, const struct map *map, struct vxc_slice row)
+{
+    const struct vxc_slice key =
+        vxc_slice(row.data + VXC_ROW_ELEMENT_KEY_MIN, row.size - VXC_ROW_ELEMENT_KEY_MIN);
+
+    return fsm->format < VXC_FORMAT_MARKS || key.size > VXC_ROW_KEY_PLAIN_MAX ||
+           VXC_PLANTED(unwatched_key_costs_event) ||
+           vxc_map_key_watched(fsm, map->header.namespace_id, map->header.name, key);
+}
+
+bool vxc_horizon_of_map(struct vxc_fsm *fsm, uint64_t id, struct vxc_deadline *horizon)
+{
+    const struct lane *lane = find_lane(&fsm->lanes, id);
+    const struct vxc_row_key *position = lane != NULL ? &lane->next : &fsm->horizon;
+    struct map map = {0};
+
+    if (position->size == 0 || !vxc_deadline_decode(vxc_row_key_slice(position), horizon)) {
+        return false;
+    }
+    if (fsm->format < VXC_FORMAT_MARKS || VXC_PLANTED(horizon_delays_all_maps)) {
+        return true;
+    }
+    look_up(fsm, &map, id);
+    if (map.is_watched && horizon->due_ms <= map.since_ms && !VXC_PLANTED(watch_revives_entries)) {
+        *horizon = (struct vxc_deadline){.due_ms = map.since_ms + 1, .kind = horizon->kind};
+    }
+    return map.is_watched;
+}
+
+bool vxc_horizon_covers(struct vxc_fsm *fsm, uint64_t due_ms, struct vxc_slice row)
+{
+    struct vxc_deadline stop;
+
+    if (due_ms > fsm->stamp_ms || !vxc_horizon_of_map(fsm, vxc_load_be64(row.data), &stop)) {
+        return due_ms <= fsm->stamp_ms;
+    }
+    return due_ms != stop.due_ms ? due_ms < stop.due_ms : vxc_slice_compare(row, stop.row) < 0;
+}
+
+uint64_t vxc_horizon_next_ms(const struct vxc_fsm *fsm)
+{
+    uint64_t next_ms = fsm->next_expiry_ms;
+
+    for (size_t i = 0; i < lane_count(&fsm->lanes); i++) {
+        next_ms = vxc_min_u64(next_ms, vxc_load_be64(lane_at(&fsm->lanes, i)->next.data));
+    }
+    return next_ms;
+}
+
+bool vxc_fsm_expiry_is_behind(const struct vxc_fsm *fsm)
+{
+    return vxc_horizon_lags(fsm) || (!fsm->entry.paused && fsm->entry.prefetch.done > 0);
+}
+
+bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query, uint64_t time_ms)
+{
+    VXC_UNINITIALIZED struct vxc_place place;
+    struct vxc_deadline horizon;
+    struct vxc_result unused;
+
+    if (query->op == VXC_OP_MAP_GET || query->op == VXC_OP_MAP_CONTAINS) {
+        return vxc_element_locate(fsm, VXC_WATCH_MAP, query, &place, &unused) && place.found &&
+               place.old.expires_at_ms != 0 && place.old.expires_at_ms <= time_ms;
+    }
+    return (query->op == VXC_OP_MAP_SIZE || query->op == VXC_OP_MAP_SCAN) &&
+           vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &place.object) ==
+               0 &&
+           place.object != NULL &&
+           vxc_object_may_have_ttls(fsm, place.object->id, &place.object->header) &&
+           vxc_horizon_of_map(fsm, place.object->id, &horizon) && horizon.due_ms <= time_ms;
+}
+
+/* ---- one pass, which changes nothing outside its struct and fsm->work ---- */
+
+struct budget {
+    uint32_t rows, events;
+};
+
+struct pass {
+    struct vxc_fsm *fsm;
+    struct vxc_prefetch_step *step; /* NULL: the rows of the events are collected in fsm->work */
+    uint64_t stamp_ms;
+    struct vxc_row_key horizon;
+    uint64_t next_ms; /* of the first deadline that the common horizon has not passed */
+    struct vxc_buffer lanes;
+
+    struct vxc_table_scan *scan;
+    struct vxc_slice key; /* of the current deadline */
+    struct vxc_deadline deadline;
+    struct map map;
+    struct {
+        uint64_t due_ms, map;
+        uint32_t rows;
+    } ignored; /* the latest run of such deadlines */
+};
+
+static void open_scan(struct pass *p, const struct vxc_row_key *from)
+{
+    p->scan = vxc_table_scan_open(p->fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                                  vxc_row_key_slice(from), false);
+    p->ignored.rows = 0;
+}
+
+static bool read_next(struct pass *p)
+{
+    struct vxc_slice body;
+
+    return (p->step == NULL || !p->step->is_stopped) &&
+           vxc_table_scan_next(p->scan, &p->key, &body) &&
+           vxc_deadline_read(p->fsm, p->key, &p->deadline);
+}
+
+/* Passes the current deadline, which is held. */
+static void take(struct pass *p, struct budget *budget)
+{
+    const bool sends = has_event(p->fsm, &p->map, p->deadline.row);
+
+    budget->events -= sends;
+    if (p->step != NULL) {
+        vxc_prefetch_deadline(p->step, &p->deadline, sends);
+    } else if (sends) {
+        vxc_must(vxc_buffer_put_bytes(&p->fsm->work, p->deadline.row));
+    }
+}
+
+/* Passes the current deadline without an event. If the same holds for the rest of its generation in
+ * this millisecond, a long run is passed as a whole. */
+static void ignore(struct pass *p)
+{
+    const uint64_t map = vxc_load_be64(p->deadline.row.data);
+    struct vxc_row_key after;
+
+    if (p->step != NULL) {
+        vxc_prefetch_deadline(p->step, &p->deadline, false);
+    }
+    if (p->ignored.due_ms != p->deadline.due_ms || p->ignored.map != map) {
+        p->ignored.due_ms = p->deadline.due_ms;
+        p->ignored.map = map;
+        p->ignored.rows = 0;
+    }
+    if (++p->ignored.rows == ROWS_BEFORE_SEEK && p->fsm->format >= VXC_FORMAT_MARKS) {
+        vxc_row_key_begin(&after);
+        vxc_row_key_u64(&after, p->deadline.due_ms);
+        vxc_row_key_u8(&after, VXC_DEADLINE_MAP_ENTRY);
+        vxc_row_key_u64(&after, map);
+        vxc_row_key_u64(&after, vxc_load_be64(p->deadline.row.data + VXC_ROW_OBJECT_ID_SIZE) + 1);
+        vxc_table_scan_close(p->scan);
+        open_scan(p, &after);
+    }
+}
+
+/* `seen` has the id of each held deadline that this pass has taken. */
+static bool is_busy(const struct vxc_buffer *seen, uint64_t map)
+{
+    unsigned count = 0;
+
+    for (size_t at = 0; at < seen->size; at += sizeof map) {
+        count += vxc_load_u64(seen->data + at) == map;
+    }
+    return count >= DEADLINES_BEFORE_LANE;
+}
+
+/* Leaves the current deadline, which is held, to the lane of its map. False if it has none. */
+static bool defer(struct pass *p, struct vxc_buffer *seen)
+{
+    struct lane *lane = find_lane(&p->lanes, p->map.id);
+
+    if (lane != NULL) {
+        lane->last_ms = p->deadline.due_ms;
+        return true;
+    }
+    if (lane_count(&p->lanes) < LANES_MAX && is_busy(seen, p->map.id)) {
+        struct lane added = {.map = p->map.id, .last_ms = p->deadline.due_ms};
+
+        vxc_row_key_set(&added.next, p->key);
+        vxc_must(vxc_buffer_append(&p->lanes, &added, sizeof added));
+        return true;
+    }
+    if (seen->size < VXC_REAP_ROWS_PER_ENTRY * sizeof(uint64_t)) { /* bounds is_busy() */
+        vxc_must(vxc_buffer_put_u64(seen, p->map.id));
+    }
+    return false;
+}
+
+static void advance_common(struct pass *p, struct budget *budget, bool has_lanes)
+{
+    struct vxc_buffer seen = {0};
+
+    p->next_ms = UINT64_MAX;
+    p->horizon.size = 0;
+    while (read_next(p)) {
+        if (p->deadline.due_ms > p->stamp_ms || budget->rows-- == 0 || budget->events == 0) {
+            p->next_ms = p->deadline.due_ms;
+            if (p->deadline.due_ms <= p->stamp_ms) {
+                vxc_row_key_set(&p->horizon, p->key);
+            }
+            break;
+        }
+        if (is_held(p->fsm, &p->map, &p->deadline) && !(has_lanes && defer(p, &seen))) {
+            take(p, budget);
+        } else {
+            ignore(p);
+        }
+    }
+    vxc_table_scan_close(p->scan);
+    vxc_buffer_free(&seen);
+}
+
+/* False when the lane has caught up with the common horizon, and is no longer needed. */
+static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budget)
+{
+    bool lags = false;
+
+    look_up(p->fsm, &p->map, lane->map);
+    if (!p->map.is_watched) {
+        return false;
+    }
+    open_scan(p, &lane->next);
+    while (
+        !lags && read_next(p) && p->deadline.due_ms <= lane->last_ms &&
+        (p->horizon.size == 0 || vxc_slice_compare(p->key, vxc_row_key_slice(&p->horizon)) < 0)) {
+        lags = budget->rows == 0 || budget->events == 0;
+        budget->rows -= !lags;
+        if (lags) {
+            vxc_row_key_set(&lane->next, p->key);
+        } else if (vxc_load_be64(p->deadline.row.data) == lane->map &&
+                   is_held(p->fsm, &p->map, &p->deadline)) {
+            take(p, budget);
+        } else {
+            ignore(p);
+        }
+    }
+    vxc_table_scan_close(p->scan);
+    return lags;
+}
+
+/* Gives the lanes equal shares while the budget lasts. Those that got one go last. */
+static void advance_lanes(struct pass *p, struct budget left)
+{
+    const size_t count = lane_count(&p->lanes);
+    size_t served = 0;
+
+    for (; served < count && left.rows > 0 && left.events > 0; served++) {
+        const uint32_t waiting = (uint32_t)(count - served);
+        const struct budget share = {
+            (uint32_t)vxc_min_u64(left.rows, left.rows / waiting + ROWS_BEFORE_SEEK),
+            (left.events + waiting - 1) / waiting};
+        struct budget rest = share;
+        struct lane lane = *lane_at(&p->lanes, served);
+
+        if (advance_lane(p, &lane, &rest)) {
+            vxc_must(vxc_buffer_append(&p->lanes, &lane, sizeof lane));
+        }
+        left.rows -= share.rows - rest.rows;
+        left.events -= share.events - rest.events;
+    }
+    if (served > 0) {
+        p->lanes.size -= served * sizeof(struct lane);
+        memmove(p->lanes.data, lane_at(&p->lanes, served), p->lanes.size);
+    }
+}
+
+static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
+{
+    if ((entry_flags & VXC_ENTRY_HOLDS_EXPIRY) != 0) {
+        return 0;
+    }
+    return (entry_flags & VXC_ENTRY_SLOWS_EXPIRY) != 0 ? limit / VXC_EXPIRY_SLOW_DIVISOR : limit;
+}
+
+/* The caller frees p->lanes. */
+static void run(struct pass *p, uint8_t entry_flags)
+{
+    struct vxc_fsm *fsm = p->fsm;
+    const bool has_lanes = fsm->format >= VXC_FORMAT_MARKS && vxc_horizon_lags(fsm) &&
+                           !VXC_PLANTED(busy_map_gets_no_lane);
+    struct budget lanes = {share_of(VXC_EXPIRY_SCAN_ROWS_PER_ENTRY, entry_flags),
+                           share_of(VXC_REAP_ROWS_PER_ENTRY, entry_flags)};
+    struct budget common = {lanes.rows, fsm->lanes.size != 0 ? lanes.events / 2 : lanes.events};
+
+    if (fsm->stats.watches == 0) {
+        p->scan = vxc_deadlines_scan(fsm, p->stamp_ms + 1);
+        advance_common(p, &common, false);
+        return;
+    }
+    vxc_must(vxc_buffer_append(&p->lanes, fsm->lanes.data, fsm->lanes.size));
+    if (fsm->horizon.size != 0) {
+        open_scan(p, &fsm->horizon);
+    } else {
+        p->scan = vxc_deadlines_scan(fsm, fsm->next_expiry_ms);
+    }
+    lanes.events -= common.events;
+    advance_common(p, &common, has_lanes);
+    lanes.events += common.events;
+    advance_lanes(p, lanes);
+}
+
+/* ---- log entries ---- */
+
+/* Takes over the result of a pass, and sends its events. */
+static void commit(struct vxc_fsm *fsm, const struct pass *p)
+{
+    const bool had_stopped = fsm->horizon.size != 0;
+    const bool had_lanes = fsm->lanes.size != 0;
+    struct vxc_slice rows = vxc_buffer_slice(&fsm->work);
+    struct vxc_slice row;
+
+    fsm->next_expiry_ms = p->next_ms;
+    fsm->horizon = p->horizon;
+    fsm->is_counted_to_horizon = false;
+    vxc_buffer_free(&fsm->lanes);
+    fsm->lanes = p->lanes;
+    while (vxc_list_next(&rows, &row) == 0) {
+        vxc_map_entry_announce(fsm, row);
+    }
+    store_row(fsm, horizon_key(), vxc_row_key_slice(&fsm->horizon), had_stopped);
+    store_lanes(fsm, had_lanes);
+}
+
+void vxc_horizon_create(struct vxc_fsm *fsm)
+{
+    struct pass p = {.fsm = fsm, .stamp_ms = fsm->stamp_ms, .scan = vxc_deadlines_scan(fsm, 0)};
+
+    vxc_buffer_clear(&fsm->work);
+    advance_common(&p, &(struct budget){0}, false);
+    commit(fsm, &p);
+}
+
+static bool must_advance(const struct vxc_fsm *fsm, uint64_t stamp_ms)
+{
+    return vxc_horizon_lags(fsm) ||
+           (stamp_ms >= fsm->next_expiry_ms && fsm->next_expiry_ms != UINT64_MAX);
+}
+
+void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags)
+{
+    if (must_advance(fsm, fsm->stamp_ms)) {
+        struct pass p = {.fsm = fsm, .stamp_ms = fsm->stamp_ms};
+
+        vxc_buffer_clear(&fsm->work);
+        run(&p, entry_flags);
+        commit(fsm, &p);
+    }
+}
+
+void vxc_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry_head *head)
+{
+    if (step->fsm->stats.watches != 0 && must_advance(step->fsm, head->stamp_ms)) {
+        struct pass p = {.fsm = step->fsm, .step = step, .stamp_ms = head->stamp_ms};
+
+        run(&p, head->flags);
+        vxc_buffer_free(&p.lanes);
+    }
+}

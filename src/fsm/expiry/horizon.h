@@ -1,0 +1,30 @@
+/* The expiry horizon, from state format 6 on: which map entries have expired (expiry.h). */
+#ifndef VXC_FSM_EXPIRY_HORIZON_H
+#define VXC_FSM_EXPIRY_HORIZON_H
+
+#include "fsm/expiry/deadline.h"
+
+void vxc_horizon_load(struct vxc_fsm *fsm);
+
+/* The migration to format 6: entries that are due, but were not removed yet, have not expired. */
+void vxc_horizon_create(struct vxc_fsm *fsm);
+
+/* Starts a log entry: expires the entries that are due by its stamp, and sends their events. */
+void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags);
+
+/* The time at which it must advance next; UINT64_MAX if there is no deadline. */
+uint64_t vxc_horizon_next_ms(const struct vxc_fsm *fsm);
+
+/* False if all entries of the map that are due have expired. Otherwise only those before *horizon
+ * have; it is borrowed until the next entry. */
+bool vxc_horizon_of_map(struct vxc_fsm *fsm, uint64_t id, struct vxc_deadline *horizon);
+/* Whether the map entry with this deadline and row key has expired. */
+bool vxc_horizon_covers(struct vxc_fsm *fsm, uint64_t due_ms, struct vxc_slice row);
+
+/* Whether any entries that are due wait for their events. */
+static inline bool vxc_horizon_lags(const struct vxc_fsm *fsm)
+{
+    return fsm->horizon.size != 0 || fsm->lanes.size != 0;
+}
+
+#endif

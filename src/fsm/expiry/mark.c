@@ -1,0 +1,306 @@
+/*   row key  'r' | kind u8 | subject
+ *   body     namespace u64 | id u64 | version u64 | rows u64 | flags u8 | stage u8 | cursor
+ */
+#include "fsm/expiry/mark.h"
+
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/expiry/reclaim.h"
+#include "fsm/inspect/describe.h"
+#include "fsm/memory.h"
+
+enum {
+    KEY_HEAD_SIZE = 1 + 1,
+    HEAD_SIZE = 4 * 8 + 1 + 1,
+    ID_SIZE = 8,
+    /* Items that a command removes itself in any case, because a mark would not be cheaper. Part of
+     * state format 7. */
+    SMALL_ITEMS = 16,
+    /* Removals that a new mark pays for, so that many small ones cannot outrun the budget. */
+    PAID_ROWS = 4 * SMALL_ITEMS,
+};
+
+/* ---- rows ---- */
+
+static void row_key(struct vxc_row_key *key, enum vxc_mark_kind kind, struct vxc_slice subject)
+{
+    vxc_check(subject.size <= sizeof key->data - KEY_HEAD_SIZE);
+    key->data[0] = VXC_MARK_TAG;
+    key->data[1] = (uint8_t)kind;
+    if (subject.size != 0) {
+        memcpy(key->data + KEY_HEAD_SIZE, subject.data, subject.size);
+    }
+    key->size = (uint16_t)(KEY_HEAD_SIZE + subject.size);
+}
+
+static bool is_subject(enum vxc_mark_kind kind, size_t size)
+{
+    switch (kind) {
+    case VXC_MARK_NAMES:
+        return size >= ID_SIZE && size <= ID_SIZE + VXC_EPHEMERAL_PATTERN_SIZE_MAX;
+    case VXC_MARK_VALUES:
+        return size > VXC_ROW_ELEMENT_KEY_MIN;
+    case VXC_MARK_SESSIONS:
+    case VXC_MARK_REGISTRATIONS:
+    case VXC_MARK_EVENTS:
+        return size == ID_SIZE;
+    case VXC_MARK_DEADLINES:
+        return size == 0;
+    case VXC_MARK_KINDS_END:
+    default:
+        return false;
+    }
+}
+
+/* The slices borrow from the row. */
+static bool row_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_mark *mark)
+{
+    struct vxc_reader reader = vxc_reader(body);
+
+    if (key.size < KEY_HEAD_SIZE || !is_subject(key.data[1], key.size - KEY_HEAD_SIZE)) {
+        return false;
+    }
+    *mark = (struct vxc_mark){.kind = key.data[1], .key = key};
+    mark->namespace_id = vxc_reader_u64(&reader);
+    mark->id = vxc_reader_u64(&reader);
+    mark->version = vxc_reader_u64(&reader);
+    mark->rows = vxc_reader_u64(&reader);
+    mark->flags = vxc_reader_u8(&reader);
+    mark->stage = vxc_reader_u8(&reader);
+    mark->cursor = vxc_reader_raw(&reader, vxc_reader_left(&reader));
+    return vxc_reader_ok(&reader) && mark->cursor.size <= VXC_ROW_KEY_SIZE_MAX;
+}
+
+static void write_row(struct vxc_fsm *fsm, const struct vxc_mark *mark)
+{
+    uint8_t head[HEAD_SIZE];
+
+    vxc_store_u64(head, mark->namespace_id);
+    vxc_store_u64(head + 8, mark->id);
+    vxc_store_u64(head + 16, mark->version);
+    vxc_store_u64(head + 24, mark->rows);
+    head[32] = mark->flags;
+    head[33] = mark->stage;
+    vxc_table_put(fsm->table, VXC_DB_CLUSTER, mark->key, vxc_slice(head, sizeof head),
+                  mark->cursor);
+}
+
+/* ---- resident marks ---- */
+
+static void count(struct vxc_marks *marks, const struct vxc_mark *mark, int change)
+{
+    marks->counts[mark->kind] += (uint32_t)change;
+    if (mark->kind == VXC_MARK_NAMES) {
+        marks->prefixes[mark->subject.size - ID_SIZE] += (uint32_t)change;
+    }
+}
+
+static struct vxc_mark *attach(struct vxc_marks *marks, const struct vxc_mark *fields)
+{
+    struct vxc_mark *mark = vxc_must_calloc(1, sizeof *mark);
+
+    *mark = *fields;
+    mark->key = vxc_must_copy(fields->key);
+    mark->subject = vxc_slice(mark->key.data + KEY_HEAD_SIZE, mark->key.size - KEY_HEAD_SIZE);
+    mark->cursor = vxc_must_copy(fields->cursor);
+    HASH_ADD_KEYPTR(by_key, marks->by_key, mark->key.data, mark->key.size, mark);
+    TAILQ_INSERT_TAIL(&marks->queue, mark, of_queue);
+    count(marks, mark, 1);
+    return mark;
+}
+
+static void detach(struct vxc_marks *marks, struct vxc_mark *mark)
+{
+    count(marks, mark, -1);
+    if (mark->dirty) {
+        LIST_REMOVE(mark, of_dirty);
+    }
+    TAILQ_REMOVE(&marks->queue, mark, of_queue);
+    HASH_DELETE(by_key, marks->by_key, mark);
+    vxc_slice_free(&mark->cursor);
+    vxc_slice_free(&mark->key);
+    vxc_free(mark);
+}
+
+int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err)
+{
+    static const uint8_t tag = VXC_MARK_TAG;
+    const struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+    bool ok = true;
+
+    fsm->marks = vxc_calloc(1, sizeof *fsm->marks);
+    if (fsm->marks == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the marks");
+    }
+    TAILQ_INIT(&fsm->marks->queue);
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
+    while (ok && vxc_table_scan_next(scan, &key, &body)) {
+        struct vxc_mark mark;
+
+        ok = row_decode(key, body, &mark);
+        if (ok) {
+            (void)attach(fsm->marks, &mark);
+        }
+    }
+    vxc_table_scan_close(scan);
+    return ok ? 0 : vxc_error_set(err, VXC_ECORRUPT, "corrupt mark in database cluster");
+}
+
+void vxc_marks_free(struct vxc_fsm *fsm)
+{
+    struct vxc_mark *mark;
+    struct vxc_mark *next;
+
+    if (fsm->marks == NULL) {
+        return;
+    }
+    HASH_ITER(by_key, fsm->marks->by_key, mark, next)
+    {
+        detach(fsm->marks, mark);
+    }
+    vxc_free(fsm->marks);
+    fsm->marks = NULL;
+}
+
+void vxc_marks_flush(struct vxc_fsm *fsm)
+{
+    struct vxc_mark *mark;
+
+    LIST_FOREACH(mark, &fsm->marks->dirty, of_dirty)
+    {
+        write_row(fsm, mark);
+        mark->dirty = false;
+    }
+    LIST_INIT(&fsm->marks->dirty);
+}
+
+/* ---- changes ---- */
+
+void vxc_fsm_limit_removal(struct vxc_fsm *fsm, uint64_t items)
+{
+    fsm->removal_items_max = items;
+}
+
+bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items)
+{
+    if (fsm->format < VXC_FORMAT_MARKS || VXC_PLANTED(removal_is_unbounded)) {
+        return true;
+    }
+    if (items > vxc_min_u64(SMALL_ITEMS, fsm->removal_items_max) &&
+        fsm->removed_items + items > fsm->removal_items_max) {
+        return false;
+    }
+    fsm->removed_items += items;
+    return true;
+}
+
+struct vxc_mark *vxc_mark_find_row(const struct vxc_fsm *fsm, struct vxc_slice key)
+{
+    struct vxc_mark *mark = NULL;
+
+    HASH_FIND(by_key, fsm->marks->by_key, key.data, key.size, mark);
+    return mark;
+}
+
+struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
+                               struct vxc_slice subject)
+{
+    VXC_UNINITIALIZED struct vxc_row_key key;
+
+    if (!vxc_marks_exist(fsm, kind)) {
+        return NULL;
+    }
+    row_key(&key, kind, subject);
+    return vxc_mark_find_row(fsm, vxc_row_key_slice(&key));
+}
+
+void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark)
+{
+    if (!mark->dirty) {
+        mark->dirty = true;
+        LIST_INSERT_HEAD(&fsm->marks->dirty, mark, of_dirty);
+    }
+}
+
+void vxc_mark_set_cursor(struct vxc_fsm *fsm, struct vxc_mark *mark, struct vxc_slice key)
+{
+    vxc_slice_free(&mark->cursor);
+    mark->cursor = vxc_must_copy(key);
+    vxc_mark_changed(fsm, mark);
+}
+
+struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
+                              struct vxc_slice subject, uint64_t namespace_id)
+{
+    struct vxc_mark *mark = vxc_mark_find(fsm, kind, subject);
+    struct vxc_row_key key;
+
+    vxc_check(fsm->format >= VXC_FORMAT_MARKS);
+    if (mark == NULL) {
+        row_key(&key, kind, subject);
+        mark = attach(fsm->marks, &(struct vxc_mark){.kind = kind, .key = vxc_row_key_slice(&key)});
+        fsm->reclaim.added += PAID_ROWS;
+    }
+    mark->namespace_id = namespace_id;
+    mark->id = fsm->next_id;
+    mark->version = vxc_fsm_version(fsm) + 1;
+    mark->stage = 0;
+    vxc_mark_set_cursor(fsm, mark, vxc_slice(NULL, 0));
+    if (kind != VXC_MARK_DEADLINES && !VXC_PLANTED(mark_covers_later_write)) {
+        fsm->version_min = mark->version;
+    }
+    fsm->meta_dirty = true;
+    return mark;
+}
+
+void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark)
+{
+    vxc_table_del(fsm->table, VXC_DB_CLUSTER, mark->key);
+    detach(fsm->marks, mark);
+}
+
+void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark)
+{
+    TAILQ_REMOVE(&fsm->marks->queue, mark, of_queue);
+    TAILQ_INSERT_TAIL(&fsm->marks->queue, mark, of_queue);
+}
+
+bool vxc_mark_next_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_database db,
+                         struct vxc_slice prefix, struct vxc_mark_batch *batch)
+{
+    const bool continues = vxc_slice_has_prefix(mark->cursor, prefix);
+    struct vxc_table_scan *scan =
+        vxc_table_scan_open(fsm->table, db, prefix, continues ? mark->cursor : prefix, continues);
+    struct vxc_slice key, body;
+
+    batch->count = 0;
+    while (batch->count < VXC_MARK_STEP_ITEMS && vxc_table_scan_next(scan, &key, &body)) {
+        vxc_row_key_set(&batch->keys[batch->count++], key);
+    }
+    vxc_table_scan_close(scan);
+    if (batch->count > 0) {
+        vxc_mark_set_cursor(fsm, mark, vxc_row_key_slice(&batch->keys[batch->count - 1]));
+    }
+    return batch->count < VXC_MARK_STEP_ITEMS;
+}
+
+/* ---- dumps ---- */
+
+int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+{
+    static const char *const kinds[VXC_MARK_KINDS_END] = {
+        NULL, "names", "values", "sessions", "registrations", "deadlines", "events"};
+    struct vxc_mark mark;
+
+    if (!row_decode(key, body, &mark)) {
+        return VXC_ECORRUPT;
+    }
+    vxc_json_string(json, "mark", kinds[mark.kind]);
+    vxc_json_u64(json, "namespace_id", mark.namespace_id);
+    vxc_json_bytes(json, "row", vxc_slice(key.data + KEY_HEAD_SIZE, key.size - KEY_HEAD_SIZE));
+    vxc_json_u64(json, "below_id", mark.id);
+    vxc_json_u64(json, "below_version", mark.version);
+    return json->code;
+}

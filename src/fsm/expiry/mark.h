@@ -1,0 +1,136 @@
+/* Marks: removals that are too large for one log entry (state format 7).
+ *
+ * A mark is one row of `cluster`. What it covers is absent from then on, although the rows still
+ * exist and count against the quota and limits. RECLAIM commands remove them in steps (reclaim.c),
+ * and the last step removes the mark. A write to a covered row replaces it first.
+ *
+ *   kind           subject                        covers
+ *   NAMES          namespace, prefix              objects and counters whose names start with it
+ *   VALUES         row prefix of a multimap key   its values
+ *   SESSIONS       session, or 0 for all older    the sessions, with all that they own
+ *   REGISTRATIONS  session                        its registrations
+ *   DEADLINES      none                           deadlines of maps that were cleared or destroyed
+ *   EVENTS         namespace                      its retained events, once nobody watches them
+ *
+ * All marks are resident, and a flush writes the changed ones back. */
+#ifndef VXC_FSM_EXPIRY_MARK_H
+#define VXC_FSM_EXPIRY_MARK_H
+
+#include "fsm/hash.h"
+#include "fsm/state.h"
+
+enum { VXC_MARK_TAG = 'r' };
+
+#define VXC_MARK_ALL_NAMESPACES UINT64_MAX
+
+/* The numbers are stored. */
+enum vxc_mark_kind {
+    VXC_MARK_NAMES = 1,
+    VXC_MARK_VALUES = 2,
+    VXC_MARK_SESSIONS = 3,
+    VXC_MARK_REGISTRATIONS = 4,
+    VXC_MARK_DEADLINES = 5,
+    VXC_MARK_EVENTS = 6,
+    VXC_MARK_KINDS_END
+};
+
+enum vxc_mark_flags {
+    VXC_MARK_LOCKS = 1,   /* NAMES: also the locks, because the namespace was removed */
+    VXC_MARK_EXPIRED = 2, /* SESSIONS: they have expired, as opposed to being closed */
+    VXC_MARK_LEAVES = 4,  /* REGISTRATIONS: also the session's node entry */
+};
+
+struct vxc_mark {
+    enum vxc_mark_kind kind;
+    struct vxc_slice key;     /* of its row; owned */
+    struct vxc_slice subject; /* the end of the key */
+    uint64_t namespace_id;
+    uint64_t id;      /* it covers the objects and sessions with lower ids … */
+    uint64_t version; /* … and other rows with lower versions (vxc_fsm_version) */
+    uint64_t rows;    /* that remain, at most; 0 if that is unknown */
+    uint8_t flags;
+    uint8_t stage;           /* the progress of the removal, which each kind defines … */
+    struct vxc_slice cursor; /* … and the last key that it has examined; owned */
+
+    /* private to mark.c */
+    bool dirty;
+    LIST_ENTRY(vxc_mark) of_dirty;
+    TAILQ_ENTRY(vxc_mark) of_queue;
+    UT_hash_handle by_key;
+};
+
+struct vxc_marks {
+    struct vxc_mark *by_key;
+    TAILQ_HEAD(, vxc_mark) queue; /* the one that was served longest ago is first */
+    LIST_HEAD(, vxc_mark) dirty;
+    uint32_t counts[VXC_MARK_KINDS_END];
+    uint32_t prefixes[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1]; /* NAMES marks, by size of the prefix */
+};
+
+int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err);
+void vxc_marks_free(struct vxc_fsm *fsm);
+void vxc_marks_flush(struct vxc_fsm *fsm);
+
+static inline bool vxc_marks_exist(const struct vxc_fsm *fsm, enum vxc_mark_kind kind)
+{
+    return fsm->marks->counts[kind] != 0;
+}
+
+/* The version of a row that is written now: the log index, unless a mark of the same entry would
+ * cover that. */
+static inline uint64_t vxc_fsm_version(const struct vxc_fsm *fsm)
+{
+    return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;
+}
+
+/* True if the command may remove these items itself, which are then charged to its entry. Otherwise
+ * it must add a mark. */
+bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items);
+
+/* NULL if there is none. */
+struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
+                               struct vxc_slice subject);
+struct vxc_mark *vxc_mark_find_row(const struct vxc_fsm *fsm, struct vxc_slice key);
+/* Adds a mark for all that exists now. An existing one is extended, and its removal restarts. */
+struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
+                              struct vxc_slice subject, uint64_t namespace_id);
+/* Follows a change of its fields. */
+void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark);
+void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark);
+/* Makes it the last of the queue. */
+void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark);
+
+/* ---- steps of the removal ---- */
+
+enum { VXC_MARK_STEP_ITEMS = 16 }; /* a step cannot pause, and may read each item from the disk */
+
+struct vxc_mark_batch {
+    uint32_t count;
+    struct vxc_row_key keys[VXC_MARK_STEP_ITEMS];
+};
+
+/* Copies the keys of the next rows that start with `prefix`, and moves the cursor past them. True
+ * if no row follows. */
+bool vxc_mark_next_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_database db,
+                         struct vxc_slice prefix, struct vxc_mark_batch *batch);
+void vxc_mark_set_cursor(struct vxc_fsm *fsm, struct vxc_mark *mark, struct vxc_slice key);
+
+/* One step, by the module that owns the rows. It adds the items that it has examined to *items, and
+ * returns true when nothing is left. */
+typedef bool vxc_mark_step_cb(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
+vxc_mark_step_cb vxc_names_reclaim;
+vxc_mark_step_cb vxc_values_reclaim;
+vxc_mark_step_cb vxc_sessions_reclaim;
+vxc_mark_step_cb vxc_registrations_reclaim;
+vxc_mark_step_cb vxc_deadlines_reclaim;
+vxc_mark_step_cb vxc_events_reclaim;
+
+/* ---- reclaim.c ---- */
+
+/* One step of any mark. True if that was the last, and the mark is gone. */
+bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
+/* RECLAIM */
+void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                       struct vxc_result *result);
+
+#endif

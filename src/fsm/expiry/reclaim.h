@@ -1,0 +1,45 @@
+/* Background removal, as the other layers see it.
+ *
+ * Two kinds of rows are absent but still stored: expired map entries (expiry.h), and the rows that
+ * a mark covers (mark.h). The primary removes both with commands of bounded size, which
+ * vxc_fsm_plan_reclaim() selects. */
+#ifndef VXC_FSM_EXPIRY_RECLAIM_H
+#define VXC_FSM_EXPIRY_RECLAIM_H
+
+#include "fsm/fsm.h"
+
+/* Totals since this process loaded the state. */
+struct vxc_reclaim_stats {
+    uint64_t added;      /* rows whose removal is paid for by the writes that caused it */
+    uint64_t removed;    /* by log entries, and by EXPIRE and RECLAIM commands */
+    uint64_t examined;   /* rows that were needed for removals and events … */
+    uint64_t stalled_us; /* … and the time that reading them waited for the disk */
+};
+struct vxc_reclaim_stats vxc_fsm_reclaim_stats(const struct vxc_fsm *fsm);
+
+/* Whether any such rows may remain. */
+bool vxc_fsm_has_reclaimable(const struct vxc_fsm *fsm);
+/* Their number. It includes an upper bound for marks, and only the expired entries that were
+ * counted. */
+uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm);
+/* Bytes of the quota that their removal frees, at most; UINT64_MAX if that is unknown. */
+uint64_t vxc_fsm_reclaimable_bytes(const struct vxc_fsm *fsm);
+/* Whether writes of `size` bytes could exceed the limit of the namespace only because marked rows
+ * still count against it. */
+bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
+
+/* Counts expired entries for a part of one turn. True if it should be called again. */
+bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm);
+/* The rows that a plan could select now; UINT64_MAX if a mark is due. */
+uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm);
+/* Selects up to `rows`, in equal shares for expired and marked ones, and passes them to `propose`
+ * as commands, which are borrowed during the call. A further call selects the same expired rows
+ * until these are applied. */
+void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
+                          void (*propose)(void *data, const struct vxc_command *command));
+
+/* Replaces VXC_REMOVAL_ITEMS_PER_ENTRY, so that tests reach marks with small states. It affects the
+ * results, so every state machine that applies the same log needs the same value. */
+void vxc_fsm_limit_removal(struct vxc_fsm *fsm, uint64_t items);
+
+#endif

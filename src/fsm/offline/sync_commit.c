@@ -1,0 +1,36 @@
+#include "fsm/offline/sync_commit.h"
+
+#include "base/check.h"
+
+enum {
+    ROWS_MAX = 100000,
+    BYTES_MAX = 64 * 1024 * 1024, /* of rows: what a running node commits at, too */
+};
+
+int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
+                   const struct vxc_store_meta *meta, struct vxc_error *err)
+{
+    struct vxc_store_stats stats;
+
+    vxc_table_freeze(table, meta);
+    if (!vxc_store_busy(store)) {
+        return 0; /* nothing was left to write */
+    }
+    if (!vxc_store_collect(store)) {
+        vxc_store_stats(store, &stats);
+        vxc_check(stats.no_space); /* a synchronous commit is done, or has met no space */
+        vxc_store_abandon(store);
+        return vxc_error_set(err, VXC_ENOSPC, "not enough disk space to write the state");
+    }
+    vxc_table_thaw(table);
+    vxc_table_end_turn(table);
+    return 0;
+}
+
+bool vxc_fsm_is_laden(const struct vxc_table *table)
+{
+    struct vxc_table_stats stats;
+
+    vxc_table_stats(table, &stats);
+    return stats.dirty_rows >= ROWS_MAX || stats.dirty_bytes >= BYTES_MAX;
+}

@@ -1,0 +1,130 @@
+/* The rows of an event-bus address in state format 2: a header, followed by one row per
+ * registration. A change writes a constant number of rows, whatever the size of the list.
+ *
+ *   'r' namespace(8) address                    next order u64 | count u32 | list size u32 |
+ *                                               address
+ *   'r' namespace(8) address 1 seq(8) node id   order u64 | session u64 | seq u64 | node id
+ *                                               (u32 length + bytes) | data
+ *
+ * In keys, an address of at most 400 bytes without a zero byte is followed by 0 0. Of any other,
+ * the part that meets those conditions is followed by 0 1 and 16 bytes of its SHA-256. So no header
+ * key is a prefix of another. A node id of 64 bytes or more is cut to 48 bytes and 16 of its hash.
+ *
+ * `order` is the position in the list: registrations are listed in the order of first adding. The
+ * session owns the row of each of its registrations.
+ */
+#ifndef VXC_FSM_REGISTRY_ADDRESS_H
+#define VXC_FSM_REGISTRY_ADDRESS_H
+
+#include "base/limits.h"
+#include "fsm/state.h"
+
+/* The encoded list of one address: it must fit a reply, and twice that a delta event. */
+#define VXC_ADDRESS_VIEW_SIZE_MAX (4u * VXC_MIB)
+
+static_assert(3 * VXC_ADDRESS_VIEW_SIZE_MAX + VXC_NAME_SIZE_MAX < VXC_VALUE_SIZE_MAX,
+              "a registration event fits a frame");
+
+enum { VXC_ADDRESS_TAG = 'r', VXC_ADDRESS_PREFIX_SIZE = 1 + 8 };
+
+struct vxc_address_item {
+    uint64_t order;
+    uint64_t session;
+    uint64_t seq;
+    struct vxc_slice node_id;
+    struct vxc_slice data;
+    uint64_t taken_from; /* format 1: session that owned it before this command; 0 = none */
+};
+
+/* Bytes that a registration adds to an encoded list. */
+static inline size_t vxc_address_item_size(struct vxc_slice node_id, struct vxc_slice data)
+{
+    return 4 + 4 + 8 + node_id.size + data.size;
+}
+
+/* ---- keys ---- */
+
+void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
+/* What the keys of all addresses that begin with `name` begin with. */
+void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
+/* The header key that a row key starts with; size 0 when it is malformed. */
+struct vxc_slice vxc_address_key_of(struct vxc_slice row_key);
+/* The first key after all rows of the address whose header key is in *key. */
+void vxc_address_key_skip(struct vxc_row_key *key);
+
+/* ---- a whole list in memory, of either format ---- */
+
+struct vxc_address {
+    struct vxc_row_key key;
+    uint64_t namespace_id;
+    bool exists;
+    bool clash;            /* the row is that of another long address with the same hash */
+    struct vxc_buffer row; /* owned: what name and items borrow from */
+    struct vxc_slice name;
+    struct vxc_address_item *items; /* owned */
+    size_t count;
+    size_t capacity;
+};
+
+/* The item is borrowed until the next push. */
+struct vxc_address_item *vxc_address_push(struct vxc_address *address,
+                                          struct vxc_address_item item);
+void vxc_address_deinit(struct vxc_address *address);
+/* Writes the list to `out` as pairs (node id, seq + data). */
+struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vxc_buffer *out);
+
+/* Adds the next row of a scan to `rows`, which is empty before a header. Returns 0 when the address
+ * is complete, VXC_ENOTFOUND while rows are missing; VXC_ECORRUPT, VXC_ENOMEM. */
+int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
+/* Sets name and items from complete rows, which they borrow from. VXC_ECORRUPT. */
+int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
+/* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
+ * before, and the encoded list of its unmarked registrations into `list`. False, with an empty
+ * list, at the end or on corruption (vxc_fsm_damaged). */
+bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address,
+                      struct vxc_buffer *list);
+
+/* ---- changing an address ---- */
+
+/* One address is open at a time, in fsm->address; a task may pause while it is. Everything that
+ * happens between open and close becomes one event. */
+struct vxc_address_edit {
+    struct vxc_row_key key; /* of the header; size 0 while none is open */
+    struct vxc_buffer name;
+    uint64_t next_order;
+    uint32_t count;
+    uint32_t view_size;
+    bool clash;   /* the header is that of another address with the same hash */
+    bool changed; /* visibly to readers */
+    bool watched;
+    struct vxc_buffer removed; /* lists for the event */
+    struct vxc_buffer added;
+    struct vxc_buffer head; /* of the row being written */
+    uint64_t version;       /* counts the edits that changed something */
+};
+
+struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                          struct vxc_slice name);
+/* Opens the address of a registration's row, unless it is open; another one is closed first. */
+struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_slice row_key);
+/* Writes the header and notifies the watchers, if something changed. Accepts that none is open. */
+void vxc_address_close(struct vxc_fsm *fsm);
+/* True while the rows of this address are partly changed. */
+bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
+
+/* What a registration at the open address counts against the limit of its namespace. */
+int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item);
+/* The row key of a registration at the open address. */
+void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
+                          struct vxc_slice node_id, uint64_t seq);
+/* The slices borrow from the table until its next change. False when there is no such row. */
+bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item *item);
+/* Adds a registration, or updates and takes over `old`, which get() has just returned for the key.
+ * The caller has checked the limits. `item` must not borrow from the table. */
+void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item item,
+                     const struct vxc_address_item *old);
+/* Removes what get() has just returned for the key. */
+void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                        const struct vxc_address_item *item);
+
+#endif

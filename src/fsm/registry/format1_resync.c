@@ -1,0 +1,194 @@
+/* REGISTRATION_RESYNC in state format 1; see format1_registration.c. */
+#include "fsm/registry/format1.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "fsm/memory.h"
+
+#include <stdlib.h>
+
+/* End of the run of wanted registrations with the address of the first. */
+static size_t run_end(const struct vxc_wanted *wanted, size_t first)
+{
+    size_t end = first + 1;
+
+    while (end < wanted->count &&
+           vxc_slice_equal(wanted->adds[end].name, wanted->adds[first].name)) {
+        end++;
+    }
+    return end;
+}
+
+static int compare_add_item(const void *key, const void *element)
+{
+    const struct vxc_address_item *item = key;
+    const struct vxc_wanted_add *add = element;
+    int order = vxc_slice_compare(item->node_id, add->node_id);
+
+    if (order == 0 && item->seq != add->seq) {
+        order = item->seq < add->seq ? -1 : 1;
+    }
+    return order;
+}
+
+/* Makes the list of an address what it shall be: those of others as they are unless wanted, of ours
+ * exactly adds[0..count). `kept` tells which adds were found. True when a reader would see a
+ * change. */
+static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds, size_t count,
+                  uint64_t session)
+{
+    bool *kept = vxc_must_calloc(count, sizeof *kept);
+    size_t filled = 0;
+    bool changed = false;
+
+    for (size_t i = 0; i < address->count; i++) {
+        struct vxc_address_item item = address->items[i];
+        const struct vxc_wanted_add *add =
+            bsearch(&item, adds, count, sizeof *adds, compare_add_item);
+        if (add == NULL && item.session == session) {
+            changed = true;
+            continue;
+        }
+        if (add != NULL) {
+            kept[add - adds] = true;
+            item.taken_from = item.session == session ? 0 : item.session;
+            item.session = session;
+            changed = changed || !vxc_slice_equal(item.data, add->data);
+            item.data = add->data;
+        }
+        address->items[filled++] = item;
+    }
+    address->count = filled;
+    for (size_t i = 0; i < count; i++) {
+        if (!kept[i]) {
+            changed = true;
+            (void)vxc_address_push(address, (struct vxc_address_item){.session = session,
+                                                                      .seq = adds[i].seq,
+                                                                      .node_id = adds[i].node_id,
+                                                                      .data = adds[i].data});
+        }
+    }
+    vxc_free(kept);
+    return changed;
+}
+
+/* Could every address take what is wanted? Nothing is written before that is known. */
+static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, const char **text)
+{
+    int rv = 0;
+
+    for (size_t first = 0, end; rv == 0 && first < wanted->count; first = end) {
+        struct vxc_address address;
+        end = run_end(wanted, first);
+        vxc_address_load(fsm, wanted->namespace_id, wanted->adds[first].name, &address);
+        rv = vxc_registration_check_clash(address.clash, text);
+        if (rv == 0) {
+            (void)merge(&address, &wanted->adds[first], end - first, wanted->session);
+            rv = vxc_address_view_size(&address) > VXC_ADDRESS_VIEW_SIZE_MAX ? VXC_ELIMIT : 0;
+            *text = "the registrations of an address would exceed the limit of 4 MiB";
+        }
+        vxc_address_deinit(&address);
+    }
+    return rv;
+}
+
+/* Settles with those whose registrations were taken over: each once, with what it had and has. */
+static void settle_taken(struct vxc_fsm *fsm, const struct vxc_address *address, size_t position)
+{
+    uint64_t owner = address->items[position].taken_from;
+    size_t taken = 0;
+    size_t left = vxc_address_count_of(address, owner);
+
+    for (size_t i = 0; i < address->count; i++) {
+        if (address->items[i].taken_from == owner) {
+            if (i < position) {
+                return; /* settled at its first one */
+            }
+            taken++;
+        }
+    }
+    vxc_address_settle_owner(fsm, address, owner, left + taken, left);
+}
+
+static bool resync_address(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, size_t first,
+                           size_t end)
+{
+    const struct vxc_wanted_add *adds = &wanted->adds[first];
+    struct vxc_address address;
+    uint64_t session = wanted->session;
+    size_t had;
+    bool any_taken = false;
+    bool changed;
+
+    vxc_address_load(fsm, wanted->namespace_id, adds[0].name, &address);
+    had = vxc_address_count_of(&address, session);
+    changed = merge(&address, adds, end - first, session);
+    for (size_t i = 0; i < address.count; i++) {
+        any_taken = any_taken || address.items[i].taken_from != 0;
+    }
+    if (changed || any_taken) {
+        vxc_address_store(fsm, &address);
+        vxc_address_settle_owner(fsm, &address, session, had,
+                                 vxc_address_count_of(&address, session));
+        for (size_t i = 0; any_taken && i < address.count; i++) {
+            if (address.items[i].taken_from != 0) {
+                settle_taken(fsm, &address, i);
+            }
+        }
+    }
+    if (changed) {
+        vxc_address_notify(fsm, &address);
+    }
+    vxc_address_deinit(&address);
+    return changed;
+}
+
+static int compare_name_add(const void *key, const void *element)
+{
+    return vxc_slice_compare(*(const struct vxc_slice *)key,
+                             ((const struct vxc_wanted_add *)element)->name);
+}
+
+/* Removes the session from an owned address where it wants nothing; true when it did. */
+static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, struct vxc_slice key)
+{
+    struct vxc_slice body;
+    struct vxc_reader reader;
+    struct vxc_slice name;
+
+    if (vxc_table_get(fsm->table, VXC_DB_REGISTRATIONS, key, &body) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
+        return false;
+    }
+    reader = vxc_reader(body);
+    name = vxc_reader_bytes(&reader);
+    if (vxc_load_be64(key.data) == wanted->namespace_id &&
+        bsearch(&name, wanted->adds, wanted->count, sizeof *wanted->adds, compare_name_add) !=
+            NULL) {
+        return false;
+    }
+    vxc_format1_disown(fsm, wanted->session, key);
+    return true;
+}
+
+int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, bool *changed,
+                       const char **text)
+{
+    struct vxc_owned_cursor owned = {0};
+    struct vxc_slice key;
+    const int rv = check_wanted(fsm, wanted, text);
+
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_owned_open(&owned, wanted->session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+    while (vxc_owned_next(fsm, &owned, &key)) {
+        *changed |= drop_surplus(fsm, wanted, key);
+    }
+    vxc_owned_deinit(&owned);
+    for (size_t first = 0, end; first < wanted->count; first = end) {
+        end = run_end(wanted, first);
+        *changed |= resync_address(fsm, wanted, first, end);
+    }
+    return 0;
+}

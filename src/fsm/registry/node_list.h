@@ -1,0 +1,56 @@
+/* The nodes of each namespace in join order, kept in memory. Recently departed nodes are kept too,
+ * so that the list as of an earlier epoch can be rebuilt when its event is delivered. */
+#ifndef VXC_FSM_REGISTRY_NODE_LIST_H
+#define VXC_FSM_REGISTRY_NODE_LIST_H
+
+#include "fsm/hash.h"
+#include "fsm/state.h"
+
+struct vxc_node_entry {
+    uint64_t order;           /* the epoch at which it joined */
+    struct vxc_slice node_id; /* owned */
+};
+
+struct vxc_node_list {
+    uint64_t namespace_id;
+    uint64_t epoch;
+    bool after_expiry; /* the last change removed the node of an expired session (format 5) */
+    struct vxc_node_entry *entries; /* in join order */
+    size_t count;
+    size_t capacity;
+    size_t view_size; /* of the encoded list */
+    bool view_current;
+    struct vxc_buffer view;                  /* the encoded list, when current */
+    LIST_HEAD(, vxc_departed_node) departed; /* the latest first */
+    UT_hash_handle hh;
+};
+
+struct vxc_node_registry *vxc_node_lists_create(void); /* NULL: out of memory */
+void vxc_node_lists_free(struct vxc_node_registry *set);
+/* Restores the join order after nodes were pushed in another one. */
+void vxc_node_lists_sort(struct vxc_node_registry *set);
+
+/* NULL when no node has ever joined the namespace. */
+struct vxc_node_list *vxc_node_list_find(const struct vxc_node_registry *set,
+                                         uint64_t namespace_id);
+struct vxc_node_list *vxc_node_list_ensure(struct vxc_node_registry *set, uint64_t namespace_id);
+
+/* Frees the list, and forgets its departed nodes. */
+void vxc_node_list_drop(struct vxc_node_registry *set, struct vxc_node_list *space);
+
+void vxc_node_list_push(struct vxc_node_list *space, uint64_t order, struct vxc_slice node_id);
+void vxc_node_list_remove(struct vxc_node_list *space, uint64_t order);
+/* Records a node that left at `epoch`; epochs must rise from call to call. */
+void vxc_node_list_add_departed(struct vxc_node_registry *set, struct vxc_node_list *space,
+                                uint64_t order, uint64_t epoch, struct vxc_slice node_id);
+
+/* Position of the first node that joined at this order or later. */
+size_t vxc_node_list_position(const struct vxc_node_list *space, uint64_t order);
+/* The list of node ids in join order, borrowed until the next join or leave. */
+struct vxc_slice vxc_node_list_view(struct vxc_node_list *space);
+/* The same as of an earlier epoch, written to `out`. It lacks departed nodes that are no longer
+ * kept (VXC_DEPARTED_NODES_MAX). Returns the number of nodes examined. */
+size_t vxc_node_list_view_at(const struct vxc_node_list *space, uint64_t epoch,
+                             struct vxc_buffer *out);
+
+#endif

@@ -1,0 +1,40 @@
+/* What the files of the registrations share. */
+#ifndef VXC_FSM_REGISTRY_REGISTRATION_H
+#define VXC_FSM_REGISTRY_REGISTRATION_H
+
+#include "fsm/registry/address.h"
+
+/* The registrations that a resync asks for, sorted by (name, node id, seq), each once. */
+struct vxc_wanted {
+    uint64_t namespace_id;
+    uint64_t session;
+    struct vxc_wanted_add {
+        struct vxc_slice name;
+        struct vxc_slice node_id;
+        uint64_t seq;
+        struct vxc_slice data;
+    } * adds;
+    size_t count;
+};
+
+/* Each returns 0, or a code with *text for people. */
+int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node_id,
+                                 const char **text);
+int vxc_registration_check_clash(bool clash, const char **text);
+/* The session gets `more` registrations, and the list of the address then takes `size` bytes. */
+int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_t more, size_t size,
+                                  const char **text);
+
+/* registration_resync.c */
+void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *result);
+
+/* The current list of an address as pairs (node id, seq + data), written to `out`. */
+struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                       struct vxc_slice name, struct vxc_buffer *out);
+
+/* The size of the list at the open address, which must be unchanged. It excludes the marked
+ * registrations if they matter for whether `growth` more bytes fit. */
+size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, size_t growth);
+
+#endif

@@ -1,0 +1,363 @@
+/* Resync: after a gap a node says what all its registrations are, and the rest follows in one
+ * command. Nothing is written before it is known that every address can take what is wanted.
+ *
+ * A request can name several hundred thousand registrations, so every phase is a task step. If
+ * the session has many more than that, all are marked (marked_sessions.h) and the wanted ones
+ * added. */
+#include "fsm/memory.h"
+#include "fsm/registry/format1.h"
+#include "fsm/registry/registration.h"
+#include "fsm/sessions/marked_sessions.h"
+#include "fsm/task.h"
+#include "fsm/tenants/usage.h"
+
+#include <stdlib.h>
+
+enum phase {
+    PARSE,        /* the request, into a heap */
+    SORT,         /* the heap */
+    CHECK,        /* each wanted address, by a dry run */
+    CHECK_USAGE,  /* credits the surplus until the growth fits the namespace's limit */
+    DROP_SURPLUS, /* addresses where nothing is wanted */
+    APPLY,        /* each wanted address */
+    DONE,
+};
+
+enum { COMPARISON_WORK = 8 }; /* units for a search or a heap operation */
+
+struct resync {
+    struct vxc_task task;
+    struct vxc_buffer request; /* what `wanted` borrows from */
+    struct vxc_slice unparsed;
+    size_t announced; /* number of adds in the request */
+    struct vxc_wanted wanted;
+    enum phase phase;
+    size_t next; /* in wanted.adds; while sorting, the size of the heap */
+    struct vxc_owned_cursor owned;
+    uint64_t view_size; /* that the address being checked would get */
+    int64_t growth;     /* of the namespace's usage, as far as it has been checked */
+    bool marks;
+    bool changed;
+    int code;
+    const char *text;
+};
+
+static int compare_adds(const void *a, const void *b)
+{
+    const struct vxc_wanted_add *left = a;
+    const struct vxc_wanted_add *right = b;
+    int order = vxc_slice_compare(left->name, right->name);
+
+    if (order == 0) {
+        order = vxc_slice_compare(left->node_id, right->node_id);
+    }
+    if (order == 0 && left->seq != right->seq) {
+        order = left->seq < right->seq ? -1 : 1;
+    }
+    return order;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return vxc_slice_compare(((const struct vxc_wanted_add *)a)->name,
+                             ((const struct vxc_wanted_add *)b)->name);
+}
+
+static void fail(struct resync *r, int code, const char *text)
+{
+    r->code = code;
+    r->text = text;
+}
+
+/* ---- reading the request: heapsort, because it can stop after each element ---- */
+
+static void heap_push(struct vxc_wanted_add *heap, size_t at, struct vxc_wanted_add add)
+{
+    for (; at > 0 && compare_adds(&heap[(at - 1) / 2], &add) < 0; at = (at - 1) / 2) {
+        heap[at] = heap[(at - 1) / 2];
+    }
+    heap[at] = add;
+}
+
+/* Moves the greatest element to heap[size - 1]. */
+static void heap_pop(struct vxc_wanted_add *heap, size_t size)
+{
+    const struct vxc_wanted_add greatest = heap[0];
+    const struct vxc_wanted_add last = heap[--size];
+    size_t at = 0;
+
+    for (size_t child = 1; child < size; child = 2 * at + 1) {
+        child += child + 1 < size && compare_adds(&heap[child], &heap[child + 1]) < 0;
+        heap[at] = heap[child];
+        at = child;
+    }
+    heap_push(heap, at, last);
+    heap[size] = greatest;
+}
+
+static void parse_one(struct resync *r)
+{
+    struct vxc_command add;
+    struct vxc_slice item;
+
+    if (r->wanted.count == r->announced && r->unparsed.size == 0) {
+        r->phase = SORT;
+        r->next = r->wanted.count;
+    } else if (r->wanted.count == r->announced || vxc_list_next(&r->unparsed, &item) != 0 ||
+               vxc_command_decode(item, &add) != 0 || add.op != VXC_OP_REGISTRATION_ADD) {
+        fail(r, VXC_EINVAL, "malformed resync: expected a list of registration_add commands");
+    } else {
+        r->code = vxc_registration_check_names(add.name, add.key, &r->text);
+        heap_push(r->wanted.adds, r->wanted.count++,
+                  (struct vxc_wanted_add){add.name, add.key, (uint64_t)add.a, add.value});
+    }
+}
+
+static void sort_one(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_wanted_add *adds = r->wanted.adds;
+
+    if (r->next > 0) {
+        heap_pop(adds, r->next--);
+        if (r->next + 1 < r->wanted.count &&
+            compare_adds(&adds[r->next], &adds[r->next + 1]) == 0) {
+            fail(r, VXC_EINVAL, "the resync contains a duplicate registration");
+        }
+    } else if (r->wanted.count > VXC_SESSION_REGISTRATIONS_MAX) {
+        fail(r, VXC_ELIMIT, "the session has too many registrations");
+    } else if (fsm->format == VXC_FORMAT_LISTS) {
+        r->code = vxc_format1_resync(fsm, &r->wanted, &r->changed, &r->text);
+        r->phase = DONE;
+    } else {
+        const uint64_t owned =
+            vxc_session_owned_count(fsm, r->wanted.session, VXC_OWNED_REGISTRATION);
+
+        r->marks = owned > r->wanted.count && !vxc_removal_fits(fsm, owned - r->wanted.count);
+        r->phase = CHECK;
+    }
+}
+
+/* ---- wanted addresses: CHECK computes the size that APPLY produces ---- */
+
+static void close_address(struct vxc_fsm *fsm, struct resync *r)
+{
+    r->changed = r->changed || fsm->address->changed;
+    vxc_address_close(fsm);
+}
+
+static size_t visible_size(struct vxc_fsm *fsm, struct vxc_slice key,
+                           const struct vxc_address_item *item)
+{
+    return vxc_registration_is_marked(fsm, item->session, key)
+               ? 0
+               : vxc_address_item_size(item->node_id, item->data);
+}
+
+/* Removes a registration of the session at the open address, unless it is wanted. */
+static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
+{
+    struct vxc_address_item item;
+    struct vxc_wanted_add add = {.name = vxc_buffer_slice(&fsm->address->name)};
+
+    if (!vxc_address_get(fsm, key, &item)) {
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
+        return;
+    }
+    add.node_id = item.node_id;
+    add.seq = item.seq;
+    if (bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_adds) != NULL) {
+        return;
+    }
+    if (r->phase == CHECK) {
+        r->view_size -= visible_size(fsm, key, &item);
+        r->growth -= vxc_address_item_cost(fsm, &item);
+    } else {
+        vxc_address_remove(fsm, key, &item);
+    }
+}
+
+static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_wanted_add *add)
+{
+    const struct vxc_address_item item = {
+        .session = r->wanted.session, .seq = add->seq, .node_id = add->node_id, .data = add->data};
+    struct vxc_address_item old;
+    struct vxc_row_key key;
+    bool exists;
+
+    vxc_address_item_key(fsm, &key, add->node_id, add->seq);
+    exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
+    if (r->phase == CHECK) {
+        r->view_size += vxc_address_item_size(add->node_id, add->data);
+        r->view_size -= exists ? visible_size(fsm, vxc_row_key_slice(&key), &old) : 0;
+        r->growth +=
+            vxc_address_item_cost(fsm, &item) - (exists ? vxc_address_item_cost(fsm, &old) : 0);
+    } else {
+        vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+    }
+}
+
+static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice name)
+{
+    const struct vxc_address_edit *edit = vxc_address_open(fsm, r->wanted.namespace_id, name);
+
+    r->code = vxc_registration_check_clash(edit->clash, &r->text);
+    r->view_size = r->phase == CHECK
+                       ? vxc_registration_list_size(fsm, r->wanted.namespace_id, r->request.size)
+                       : 0;
+    vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
+                   vxc_row_key_slice(&edit->key));
+    /* A new address needs no scan, and a mark takes care of the unwanted ones. */
+    r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->marks);
+}
+
+static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
+{
+    const struct vxc_wanted_add *adds = r->wanted.adds;
+    struct vxc_slice key;
+
+    if (r->next == r->wanted.count) {
+        r->next = 0;
+        r->phase = r->phase == CHECK ? CHECK_USAGE : DONE;
+        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+    } else if (fsm->address->key.size == 0) {
+        open_wanted(fsm, r, adds[r->next].name);
+    } else if (vxc_owned_next(fsm, &r->owned, &key)) {
+        remove_unwanted(fsm, r, key);
+    } else {
+        put_wanted(fsm, r, &adds[r->next++]);
+        if (r->next < r->wanted.count && compare_names(&adds[r->next - 1], &adds[r->next]) == 0) {
+            return;
+        }
+        if (r->view_size > VXC_ADDRESS_VIEW_SIZE_MAX) {
+            fail(r, VXC_ELIMIT, "the registrations of an address would exceed the limit of 4 MiB");
+        }
+        close_address(fsm, r);
+    }
+}
+
+/* ---- other addresses ---- */
+
+static bool is_in_namespace(const struct resync *r, struct vxc_slice key)
+{
+    return vxc_load_be64(key.data + 1) == r->wanted.namespace_id;
+}
+
+/* Opens the address of a registration of the session. True when nothing is wanted there. */
+static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_slice key)
+{
+    const struct vxc_wanted_add add = {.name =
+                                           vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name)};
+
+    return !is_in_namespace(r, key) ||
+           bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL;
+}
+
+static void check_usage(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_address_item item;
+    struct vxc_slice key;
+
+    if (vxc_usage_fits(fsm, r->wanted.namespace_id, r->growth)) {
+        vxc_address_close(fsm);
+        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+        r->phase = DROP_SURPLUS;
+    } else if (!vxc_owned_next(fsm, &r->owned, &key)) {
+        fail(r, VXC_ELIMIT, vxc_text_namespace_bytes);
+    } else if (is_in_namespace(r, key) && is_surplus(fsm, r, key) &&
+               vxc_address_get(fsm, key, &item)) {
+        r->growth -= vxc_address_item_cost(fsm, &item);
+    }
+}
+
+static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_slice key;
+
+    if (r->marks) {
+        r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
+        vxc_registrations_mark(fsm, r->wanted.session, 0);
+        fsm->reclaim.added += r->wanted.count; /* or repeated resyncs could outrun the removal */
+    }
+    if (r->marks || !vxc_owned_next(fsm, &r->owned, &key)) {
+        close_address(fsm, r);
+        r->phase = APPLY;
+        return;
+    }
+    if (is_surplus(fsm, r, key)) {
+        vxc_registration_disown(fsm, r->wanted.session, key);
+        r->changed = true;
+    }
+}
+
+/* ---- the task ---- */
+
+static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct resync *r = (struct resync *)task;
+
+    fsm->extra_work += COMPARISON_WORK;
+    switch (r->phase) {
+    case PARSE:
+        parse_one(r);
+        break;
+    case SORT:
+        sort_one(fsm, r);
+        break;
+    case CHECK:
+    case APPLY:
+        visit_wanted(fsm, r);
+        break;
+    case CHECK_USAGE:
+        check_usage(fsm, r);
+        break;
+    case DROP_SURPLUS:
+        drop_surplus(fsm, r);
+        break;
+    case DONE:
+        if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
+            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
+                            "some registrations of a session are missing");
+        }
+        result->found = r->changed;
+        result->number = (int64_t)r->wanted.count;
+        return true;
+    }
+    if (r->code != 0) {
+        vxc_address_close(fsm);
+        vxc_result_fail(result, r->code, r->text);
+    }
+    return r->code != 0;
+}
+
+static void resync_free(struct vxc_task *task)
+{
+    struct resync *r = (struct resync *)task;
+
+    vxc_owned_deinit(&r->owned);
+    vxc_buffer_free(&r->request);
+    vxc_free(r->wanted.adds);
+    vxc_free(r);
+}
+
+void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *result)
+{
+    struct vxc_slice rest;
+    struct resync *r;
+    uint32_t count;
+
+    if (vxc_list_read_head(command->value, &count, &rest) != 0) {
+        vxc_result_fail(result, VXC_EINVAL,
+                        "malformed resync: expected a list of registration_add commands");
+        return;
+    }
+    r = vxc_must_calloc(1, sizeof *r);
+    r->task = (struct vxc_task){.step = resync_step, .free = resync_free};
+    vxc_must(vxc_buffer_append(&r->request, rest.data, rest.size));
+    r->unparsed = vxc_buffer_slice(&r->request);
+    r->announced = count;
+    r->wanted = (struct vxc_wanted){.namespace_id = command->namespace_id,
+                                    .session = command->session,
+                                    .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
+    vxc_task_run(fsm, &r->task, result);
+}

@@ -1,0 +1,148 @@
+#include "fsm/sessions/access.h"
+
+#include "fsm/events/watch_internal.h"
+#include "fsm/memory.h"
+#include "fsm/objects/lock_row.h"
+#include "fsm/registry/address.h"
+#include "fsm/sessions/internal.h"
+
+/* Events of history that one resume searches, about 1 ms: many sessions resume in one turn. */
+enum { SEARCH_STEPS_MAX = 4096 };
+
+struct judge {
+    void *data;
+    bool (*allows)(void *data, const struct vxc_holding *);
+};
+
+static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *session,
+                                   const struct judge *judge)
+{
+    for (const struct vxc_watch *watch = LIST_FIRST(&session->watches.list); watch != NULL;
+         watch = LIST_NEXT(watch, of_session)) {
+        const struct vxc_topic *topic = watch->topic;
+        const struct vxc_topic *object = vxc_topic_object(watch->topic);
+        struct vxc_holding holding = {"a watch", VXC_LEVEL_READ, topic->namespace_id, {NULL, 0}};
+
+        if (!vxc_watch_is_of_state(topic->kind)) {
+            holding.name = object->name;
+        }
+        fsm->extra_work++;
+        if (!judge->allows(judge->data, &holding)) {
+            return holding.what;
+        }
+    }
+    return NULL;
+}
+
+/* `key` is that of a lock, or of a queue place. Without its row there is nothing to allow. */
+static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vxc_slice key,
+                        const struct judge *judge, struct vxc_holding *holding)
+{
+    struct vxc_waiter waiter;
+    struct vxc_slice body;
+    struct vxc_lock lock;
+    bool allowed;
+
+    if (kind == VXC_OWNED_WAIT) {
+        if (vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body) != 0 ||
+            vxc_waiter_decode(key, body, &waiter) != 0) {
+            return true;
+        }
+        key = vxc_row_key_slice(&waiter.lock_key);
+    }
+    if (vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body) != 0 ||
+        vxc_lock_decode(body, &lock) != 0) {
+        return true;
+    }
+    holding->namespace_id = vxc_load_be64(key.data + 1);
+    holding->name = vxc_must_copy(lock.name); /* the judge reads other rows */
+    allowed = judge->allows(judge->data, holding);
+    vxc_slice_free(&holding->name);
+    return allowed;
+}
+
+static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+                                   const char *what, const struct judge *judge)
+{
+    struct vxc_owned_cursor cursor = {0};
+    struct vxc_slice key;
+    bool allowed = true;
+
+    vxc_owned_open(&cursor, session, kind, vxc_slice(NULL, 0));
+    while (allowed && vxc_owned_next(fsm, &cursor, &key)) {
+        struct vxc_holding holding = {.what = what, .level = VXC_LEVEL_WRITE};
+
+        if (kind == VXC_OWNED_REGISTRATION) { /* keys of format 1 have no tag */
+            holding.namespace_id = vxc_load_be64(key.data + (key.data[0] == VXC_ADDRESS_TAG));
+            allowed = judge->allows(judge->data, &holding);
+        } else {
+            allowed = allows_lock(fsm, kind, key, judge, &holding);
+        }
+    }
+    vxc_owned_deinit(&cursor);
+    return allowed ? NULL : what;
+}
+
+const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *data,
+                                       bool (*allows)(void *data, const struct vxc_holding *))
+{
+    static const struct {
+        enum vxc_owned_kind kind;
+        const char *what;
+    } owned[] = {{VXC_OWNED_LOCK, "a lock"},
+                 {VXC_OWNED_WAIT, "a lock request"},
+                 {VXC_OWNED_REGISTRATION, "a registration"}};
+    const struct judge judge = {data, allows};
+    struct vxc_session *session = vxc_session_find_open(fsm, id);
+    const char *what;
+
+    if (session == NULL) {
+        return NULL;
+    }
+    if (session->owned[VXC_OWNED_NODE] > 0) {
+        const struct vxc_holding node = {
+            "an application node", VXC_LEVEL_WRITE, session->node_namespace, {NULL, 0}};
+
+        if (!allows(data, &node)) {
+            return node.what;
+        }
+    }
+    what = forbidden_watch(fsm, session, &judge);
+    for (size_t i = 0; what == NULL && i < sizeof owned / sizeof owned[0]; i++) {
+        if (session->owned[owned[i].kind] > 0) {
+            what = forbidden_owned(fsm, id, owned[i].kind, owned[i].what, &judge);
+        }
+    }
+    return what;
+}
+
+bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_index_range range)
+{
+    struct vxc_session *session = vxc_session_find_open(fsm, id);
+    struct vxc_replay *replay;
+    bool may = true;
+
+    if (range.after >= range.until || session == NULL) {
+        return false;
+    }
+    if (vxc_replay_create(fsm, session, id, range.after, &replay) != 0) {
+        return true;
+    }
+    if (replay == NULL) {
+        return false;
+    }
+    for (int step = 0; step < SEARCH_STEPS_MAX; step++) {
+        struct vxc_event_record *record;
+        const struct vxc_watch *watch;
+        const enum vxc_feed_status status = vxc_replay_peek(replay, &record, &watch);
+
+        fsm->extra_work++;
+        if (status != VXC_FEED_AGAIN) {
+            may = status == VXC_FEED_EVENT ? record->event.index <= range.until
+                                           : status != VXC_FEED_EMPTY;
+            break;
+        }
+    }
+    vxc_replay_free(replay);
+    return may;
+}

@@ -1,0 +1,574 @@
+/* Tenant limits.
+ *
+ *   LIMIT_SET   a resource, name of the namespace or user, b limit (0 removes it), key a user name
+ *               that is valid without a row → number the current usage; found = the namespace or
+ *               user existed before, or for a removal, the limit did
+ *   LIMIT_LIST  key cursor, b limits → pairs (name, record)
+ *
+ * Rows.  'l' resource(1) namespace(8)   resource u8 | limit u64 | used u64 | TTL writes u64 | name
+ *        'l' resource(1) user name      the same, with used and TTL writes 0
+ *
+ * All limits are resident. A namespace's usage is written back by a flush. A user's sessions are
+ * counted as they are loaded.
+ */
+#include "fsm/expiry/deadline.h"
+#include "fsm/expiry/expired.h"
+#include "fsm/hash.h"
+#include "fsm/inspect/describe.h"
+#include "fsm/memory.h"
+#include "fsm/task.h"
+#include "fsm/tenants/usage.h"
+#include "fsm/tenants/user.h"
+
+enum {
+    TAG = 'l',
+    KEY_HEAD_SIZE = 1 + 1,
+    HEAD_SIZE = 1 + 3 * 8,
+    /* Twice as many deadlines are checked as are added, which keeps the obsolete ones at about the
+     * number of live ones. */
+    TTL_WRITES_PER_SWEEP = 128,
+    DEADLINES_PER_SWEEP = 2 * TTL_WRITES_PER_SWEEP,
+    /* A command adds less usage than this factor times its size, plus one item. */
+    USAGE_PER_BYTE_MAX = 16,
+};
+
+const char vxc_text_namespace_bytes[] = "the namespace has reached its byte limit: delete data, or "
+                                        "raise the limit with vxc limit set namespace-bytes";
+const char vxc_text_user_sessions[] = "the user has reached its session limit: close a session, or "
+                                      "raise the limit with vxc limit set user-sessions";
+
+struct limit {
+    struct vxc_limit_view view; /* its name is owned */
+    uint64_t ttl_writes;        /* in the namespace since the limit was first set */
+    struct vxc_slice key;       /* of its row; owned */
+    bool dirty;
+    LIST_ENTRY(limit) of_dirty;
+    UT_hash_handle by_key;
+};
+
+struct vxc_limits {
+    struct limit *by_key;
+    LIST_HEAD(, limit) dirty;
+    bool has_recent; /* the last lookup of a namespace is still valid */
+    uint64_t recent_id;
+    struct limit *recent; /* NULL: it has no limit */
+};
+
+const char *vxc_resource_name(uint64_t resource)
+{
+    switch (resource) {
+#define X(NAME, number, text)                                                                      \
+    case number:                                                                                   \
+        return text;
+        VXC_RESOURCE_MAP(X)
+#undef X
+    default:
+        return NULL;
+    }
+}
+
+/* ---- rows ---- */
+
+static void namespace_key(struct vxc_row_key *key, uint64_t namespace_id)
+{
+    vxc_row_key_begin(key);
+    vxc_row_key_u8(key, TAG);
+    vxc_row_key_u8(key, VXC_RESOURCE_NAMESPACE_BYTES);
+    vxc_row_key_u64(key, namespace_id);
+}
+
+static void user_key(struct vxc_row_key *key, enum vxc_resource resource, struct vxc_slice user)
+{
+    vxc_row_key_begin(key);
+    vxc_row_key_u8(key, TAG);
+    vxc_row_key_u8(key, (uint8_t)resource);
+    vxc_row_key_user(key, user);
+}
+
+static bool row_decode(struct vxc_slice body, struct vxc_limit_view *view, uint64_t *ttl_writes)
+{
+    struct vxc_reader reader = vxc_reader(body);
+
+    view->resource = (enum vxc_resource)vxc_reader_u8(&reader);
+    view->limit = vxc_reader_u64(&reader);
+    view->used = vxc_reader_u64(&reader);
+    *ttl_writes = vxc_reader_u64(&reader);
+    view->name = vxc_reader_raw(&reader, vxc_reader_left(&reader));
+    return vxc_reader_ok(&reader) && vxc_resource_name(view->resource) != NULL && view->limit != 0;
+}
+
+bool vxc_limit_decode(struct vxc_slice record, struct vxc_limit_view *view)
+{
+    uint64_t ttl_writes;
+
+    return row_decode(record, view, &ttl_writes);
+}
+
+static void head_encode(const struct limit *limit, uint64_t used, uint8_t head[HEAD_SIZE])
+{
+    head[0] = (uint8_t)limit->view.resource;
+    vxc_store_u64(head + 1, limit->view.limit);
+    vxc_store_u64(head + 9, used);
+    vxc_store_u64(head + 17, limit->ttl_writes);
+}
+
+static bool is_of_namespace(const struct limit *limit)
+{
+    return limit->view.resource == VXC_RESOURCE_NAMESPACE_BYTES;
+}
+
+static void mark_clean(struct limit *limit)
+{
+    if (limit->dirty) {
+        limit->dirty = false;
+        LIST_REMOVE(limit, of_dirty);
+    }
+}
+
+static void mark_dirty(struct vxc_limits *limits, struct limit *limit)
+{
+    if (!limit->dirty) {
+        limit->dirty = true;
+        LIST_INSERT_HEAD(&limits->dirty, limit, of_dirty);
+    }
+}
+
+static void write_row(struct vxc_fsm *fsm, struct limit *limit)
+{
+    uint8_t head[HEAD_SIZE];
+
+    head_encode(limit, is_of_namespace(limit) ? limit->view.used : 0, head);
+    vxc_table_put(fsm->table, VXC_DB_CLUSTER, limit->key, vxc_slice(head, sizeof head),
+                  limit->view.name);
+    mark_clean(limit);
+}
+
+/* ---- resident limits ---- */
+
+static struct limit *find(const struct vxc_fsm *fsm, struct vxc_slice key)
+{
+    struct limit *limit = NULL;
+
+    HASH_FIND(by_key, fsm->limits->by_key, key.data, key.size, limit);
+    return limit;
+}
+
+static struct limit *find_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    struct vxc_limits *limits = fsm->limits;
+
+    if (!limits->has_recent || limits->recent_id != namespace_id) {
+        VXC_UNINITIALIZED struct vxc_row_key key;
+
+        namespace_key(&key, namespace_id);
+        limits->recent = find(fsm, vxc_row_key_slice(&key));
+        limits->recent_id = namespace_id;
+        limits->has_recent = true;
+    }
+    return limits->recent;
+}
+
+static struct limit *find_user(const struct vxc_fsm *fsm, enum vxc_resource resource,
+                               struct vxc_slice user)
+{
+    VXC_UNINITIALIZED struct vxc_row_key key;
+
+    user_key(&key, resource, user);
+    return find(fsm, vxc_row_key_slice(&key));
+}
+
+static struct limit *attach(struct vxc_fsm *fsm, struct vxc_slice key,
+                            const struct vxc_limit_view *view)
+{
+    struct limit *limit = vxc_must_calloc(1, sizeof *limit);
+
+    limit->view = *view;
+    limit->view.name = vxc_must_copy(view->name);
+    limit->key = vxc_must_copy(key);
+    HASH_ADD_KEYPTR(by_key, fsm->limits->by_key, limit->key.data, limit->key.size, limit);
+    fsm->limits->has_recent = false;
+    fsm->limited_namespaces += is_of_namespace(limit);
+    return limit;
+}
+
+static void detach(struct vxc_fsm *fsm, struct limit *limit)
+{
+    HASH_DELETE(by_key, fsm->limits->by_key, limit);
+    mark_clean(limit);
+    fsm->limits->has_recent = false;
+    fsm->limited_namespaces -= is_of_namespace(limit);
+    vxc_slice_free(&limit->view.name);
+    vxc_slice_free(&limit->key);
+    vxc_free(limit);
+}
+
+int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err)
+{
+    static const uint8_t tag = TAG;
+    const struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+    bool ok = true;
+
+    fsm->limits = vxc_must_calloc(1, sizeof *fsm->limits);
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
+    while (ok && vxc_table_scan_next(scan, &key, &body)) {
+        struct vxc_limit_view view;
+        uint64_t ttl_writes;
+
+        ok = row_decode(body, &view, &ttl_writes) && key.size > KEY_HEAD_SIZE &&
+             key.data[1] == view.resource;
+        if (ok) {
+            attach(fsm, key, &view)->ttl_writes = ttl_writes;
+        }
+    }
+    vxc_table_scan_close(scan);
+    return ok ? 0
+              : vxc_error_set(err, VXC_ECORRUPT, "corrupt tenant limit row in database cluster");
+}
+
+void vxc_limits_free(struct vxc_fsm *fsm)
+{
+    struct limit *limit;
+    struct limit *next;
+
+    if (fsm->limits == NULL) {
+        return;
+    }
+    HASH_ITER(by_key, fsm->limits->by_key, limit, next)
+    {
+        detach(fsm, limit);
+    }
+    vxc_free(fsm->limits);
+    fsm->limits = NULL;
+}
+
+void vxc_limits_flush(struct vxc_fsm *fsm)
+{
+    while (!LIST_EMPTY(&fsm->limits->dirty)) {
+        write_row(fsm, LIST_FIRST(&fsm->limits->dirty));
+    }
+}
+
+/* ---- usage ---- */
+
+/* The stored usage includes expired entries. This excludes those that are counted. */
+static struct vxc_limit_view visible(const struct vxc_fsm *fsm, const struct limit *limit)
+{
+    struct vxc_limit_view view = limit->view;
+
+    if (is_of_namespace(limit)) {
+        view.used -= vxc_expired_usage(fsm, vxc_load_be64(limit->key.data + KEY_HEAD_SIZE));
+    }
+    return view;
+}
+
+static uint64_t exact_usage(struct vxc_fsm *fsm, const struct limit *limit)
+{
+    vxc_expired_count(fsm, UINT64_MAX);
+    return visible(fsm, limit).used;
+}
+
+bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
+{
+    const struct limit *limit = find_namespace(fsm, namespace_id);
+
+    return limit == NULL || visible(fsm, limit).used + growth <= limit->view.limit ||
+           exact_usage(fsm, limit) + growth <= limit->view.limit;
+}
+
+static void move(struct limit *limit, int64_t change)
+{
+    vxc_check(change >= 0 || limit->view.used >= (uint64_t)-change);
+    limit->view.used += (uint64_t)change;
+}
+
+void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
+{
+    struct limit *limit = find_namespace(fsm, namespace_id);
+
+    if (limit != NULL) {
+        move(limit, bytes);
+        mark_dirty(fsm->limits, limit);
+    }
+}
+
+bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
+{
+    struct vxc_limit_view limit;
+
+    return vxc_fsm_namespace_limit(fsm, namespace_id, &limit) &&
+           limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit;
+}
+
+/* Before format 7, nothing else removes the deadlines of a cleared map, which count for no
+ * namespace. Writing and clearing in turn would then grow the state past any limit. */
+void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    struct limit *limit = find_namespace(fsm, namespace_id);
+
+    if (limit != NULL && fsm->format < VXC_FORMAT_MARKS) {
+        mark_dirty(fsm->limits, limit);
+        if (++limit->ttl_writes % TTL_WRITES_PER_SWEEP == 0) {
+            vxc_deadlines_sweep(fsm, DEADLINES_PER_SWEEP);
+        }
+    }
+}
+
+void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change)
+{
+    struct limit *limit = find_user(fsm, VXC_RESOURCE_USER_SESSIONS, user);
+
+    if (limit != NULL) {
+        move(limit, change);
+    }
+}
+
+/* ---- commands ---- */
+
+static bool drop(struct vxc_fsm *fsm, struct limit *limit)
+{
+    if (limit == NULL) {
+        return false;
+    }
+    vxc_table_del(fsm->table, VXC_DB_CLUSTER, limit->key);
+    detach(fsm, limit);
+    return true;
+}
+
+void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    (void)drop(fsm, find_namespace(fsm, namespace_id)); /* it may have none */
+}
+
+void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user)
+{
+    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_CONNECTIONS, user)); /* it may have none */
+    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_SESSIONS, user));
+}
+
+static void store(struct vxc_fsm *fsm, struct limit *limit, uint64_t value,
+                  struct vxc_result *result)
+{
+    limit->view.limit = value;
+    write_row(fsm, limit);
+    result->found = true;
+    result->number = (int64_t)exact_usage(fsm, limit);
+}
+
+static bool may_add(const struct vxc_fsm *fsm, struct vxc_result *result)
+{
+    if (HASH_CNT(by_key, fsm->limits->by_key) >= VXC_TENANT_LIMITS_MAX) {
+        vxc_result_fail(result, VXC_ELIMIT,
+                        "the maximum of 30000 tenant limits is reached: remove one first");
+    }
+    return result->code == 0;
+}
+
+struct measure {
+    struct vxc_task task;
+    struct vxc_usage_scan scan;
+    struct vxc_limit_view view; /* its name is owned */
+    bool existed;               /* the namespace, before this command */
+};
+
+static bool measure_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct measure *measure = (struct measure *)task;
+    struct vxc_row_key key;
+
+    if (!vxc_usage_scan_step(fsm, &measure->scan)) {
+        return false;
+    }
+    measure->view.used = measure->scan.bytes;
+    namespace_key(&key, measure->scan.namespace_id);
+    store(fsm, attach(fsm, vxc_row_key_slice(&key), &measure->view), measure->view.limit, result);
+    result->found = measure->existed;
+    return true;
+}
+
+static void measure_free(struct vxc_task *task)
+{
+    vxc_slice_free(&((struct measure *)task)->view.name);
+    vxc_free(task);
+}
+
+static void add_namespace(struct vxc_fsm *fsm, const struct vxc_command *command,
+                          struct vxc_result *result)
+{
+    struct vxc_result space = {0};
+    struct measure *measure;
+
+    vxc_namespace_apply(
+        fsm, &(struct vxc_command){.op = VXC_OP_NAMESPACE_ENSURE, .name = command->name}, &space);
+    if (space.code != 0) {
+        *result = space;
+        return;
+    }
+    measure = vxc_must_calloc(1, sizeof *measure);
+    measure->task = (struct vxc_task){.step = measure_step, .free = measure_free};
+    measure->scan.namespace_id = (uint64_t)space.number;
+    measure->view = (struct vxc_limit_view){.resource = VXC_RESOURCE_NAMESPACE_BYTES,
+                                            .name = vxc_must_copy(command->name),
+                                            .limit = command->b};
+    measure->existed = space.found;
+    vxc_task_run(fsm, &measure->task, result);
+}
+
+static void set_namespace(struct vxc_fsm *fsm, const struct vxc_command *command,
+                          struct vxc_result *result)
+{
+    const struct vxc_command query = {.op = VXC_OP_NAMESPACE_FIND, .name = command->name};
+    struct vxc_result space = {0};
+    struct limit *limit;
+
+    vxc_namespace_query(fsm, &query, &space);
+    limit = space.found ? find_namespace(fsm, (uint64_t)space.number) : NULL;
+    if (command->b == 0) {
+        result->found = drop(fsm, limit);
+    } else if (limit != NULL) {
+        store(fsm, limit, command->b, result);
+    } else if (vxc_slice_equal(command->name, vxc_slice_of_string("*"))) {
+        vxc_result_fail(result, VXC_EINVAL,
+                        "a limit applies to one namespace, and * is not a wildcard here: set a "
+                        "limit for each namespace");
+    } else if (command->name.size > VXC_LIMITED_NAME_SIZE_MAX) {
+        vxc_result_fail(result, VXC_ETOOBIG,
+                        "a namespace whose name is longer than 4 KiB cannot have a limit");
+    } else if (may_add(fsm, result)) {
+        add_namespace(fsm, command, result);
+    }
+}
+
+static void count_if_owned(void *data, const struct vxc_session_view *session)
+{
+    struct vxc_limit_view *view = data;
+
+    view->used += vxc_slice_equal(session->user, view->name);
+}
+
+static bool user_exists(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    struct vxc_user_view user;
+
+    return vxc_user_name_is_valid(command->name) && !vxc_user_is_refusal(command->name) &&
+           (vxc_slice_equal(command->name, command->key) ||
+            vxc_fsm_user(fsm, command->name, &user) == 0);
+}
+
+static void set_user(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result)
+{
+    struct vxc_limit_view view = {.resource = (enum vxc_resource)command->a, .name = command->name};
+    struct limit *limit = find_user(fsm, view.resource, view.name);
+    struct vxc_row_key key;
+
+    if (command->b == 0) {
+        result->found = drop(fsm, limit);
+    } else if (limit != NULL) {
+        store(fsm, limit, command->b, result);
+    } else if (!user_exists(fsm, command)) {
+        vxc_result_fail(result, VXC_ENOTFOUND, "user not found (see vxc user list)");
+    } else if (may_add(fsm, result)) {
+        if (view.resource == VXC_RESOURCE_USER_SESSIONS) {
+            vxc_fsm_each_session(fsm, count_if_owned, &view);
+            fsm->extra_work += fsm->stats.sessions;
+        }
+        user_key(&key, view.resource, view.name);
+        store(fsm, attach(fsm, vxc_row_key_slice(&key), &view), command->b, result);
+    }
+}
+
+void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result)
+{
+    if (vxc_resource_name((uint64_t)command->a) == NULL) {
+        vxc_result_fail(result, VXC_EINVAL,
+                        "the resource must be 1 (namespace bytes), 2 (user connections) or 3 (user "
+                        "sessions)");
+    } else if (command->b > INT64_MAX) {
+        vxc_result_fail(result, VXC_EINVAL, "a limit must be below 2^63");
+    } else if (command->a == VXC_RESOURCE_NAMESPACE_BYTES) {
+        set_namespace(fsm, command, result);
+    } else {
+        set_user(fsm, command, result);
+    }
+}
+
+/* ---- inspection ---- */
+
+static bool view_of(const struct vxc_fsm *fsm, const struct limit *limit,
+                    struct vxc_limit_view *view)
+{
+    if (limit != NULL) {
+        *view = visible(fsm, limit);
+    }
+    return limit != NULL;
+}
+
+bool vxc_fsm_namespace_limit(struct vxc_fsm *fsm, uint64_t namespace_id,
+                             struct vxc_limit_view *view)
+{
+    return view_of(fsm, find_namespace(fsm, namespace_id), view);
+}
+
+bool vxc_fsm_user_limit(struct vxc_fsm *fsm, enum vxc_resource resource, struct vxc_slice user,
+                        struct vxc_limit_view *view)
+{
+    return view_of(fsm, find_user(fsm, resource, user), view);
+}
+
+void vxc_fsm_each_limit(struct vxc_fsm *fsm,
+                        void (*each)(void *data, const struct vxc_limit_view *view), void *data)
+{
+    for (const struct limit *l = fsm->limits->by_key; l != NULL; l = l->by_key.next) {
+        const struct vxc_limit_view view = visible(fsm, l);
+
+        each(data, &view);
+    }
+}
+
+/* The row gives the order; the resident limit has the current usage. */
+static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                     struct vxc_buffer *work, struct vxc_page_row *row)
+{
+    const struct limit *limit = find(fsm, key);
+    uint8_t head[HEAD_SIZE];
+
+    (void)body;
+    if (limit == NULL) {
+        return false;
+    }
+    head_encode(limit, exact_usage(fsm, limit), head);
+    vxc_must(vxc_buffer_append(work, head, sizeof head));
+    vxc_must(vxc_buffer_append(work, limit->view.name.data, limit->view.name.size));
+    *row = (struct vxc_page_row){limit->view.name, vxc_buffer_slice(work), true};
+    return true;
+}
+
+void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
+                     struct vxc_result *result)
+{
+    struct vxc_page_source source = {
+        .db = VXC_DB_CLUSTER, .damaged = "malformed limit", .read = read_row};
+
+    vxc_row_key_begin(&source.prefix);
+    vxc_row_key_u8(&source.prefix, TAG);
+    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+}
+
+int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json)
+{
+    struct vxc_limit_view view;
+
+    if (!vxc_limit_decode(body, &view)) {
+        return VXC_ECORRUPT;
+    }
+    vxc_json_string(json, "resource", vxc_resource_name(view.resource));
+    vxc_json_bytes(json, "name", view.name);
+    vxc_json_u64(json, "limit", view.limit);
+    if (view.resource == VXC_RESOURCE_NAMESPACE_BYTES) {
+        vxc_json_u64(json, "used", view.used);
+    }
+    return json->code;
+}

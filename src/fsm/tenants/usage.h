@@ -1,0 +1,109 @@
+/* Usage of the limits in limit.h, for the modules of the state machine.
+ *
+ * The usage of a namespace is the sum of vxc_usage_cost() over its items. It is tracked only while
+ * the namespace has a limit: setting one measures the existing rows, and from then on each module
+ * calls vxc_usage_admit() before it adds anything and vxc_usage_move() after every change.
+ *
+ *   item                     bytes given to vxc_usage_cost()
+ *   map, set, multimap       name
+ *   entry or set member      key, value
+ *   counter                  name, 8
+ *   lock, and each waiter    name of the lock
+ *   registration             address, node id, data
+ *   node entry               node id, info
+ *   watch                    name, key
+ *
+ * These costs decide the results of commands, so changing one needs a new state format.
+ */
+#ifndef VXC_FSM_TENANTS_USAGE_H
+#define VXC_FSM_TENANTS_USAGE_H
+
+#include "fsm/state.h"
+#include "fsm/tenants/limit.h"
+
+static inline int64_t vxc_usage_cost(uint64_t size)
+{
+    return (int64_t)size + VXC_USAGE_ITEM_BYTES;
+}
+
+/* ---- limit.c ---- */
+
+int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err); /* before the sessions */
+void vxc_limits_free(struct vxc_fsm *fsm);
+void vxc_limits_flush(struct vxc_fsm *fsm); /* writes changed usage back */
+void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result);
+void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
+                     struct vxc_result *result);
+void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
+void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user);
+
+/* A session of this user was opened or loaded (1), or has ended (-1). */
+void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change);
+
+/* Whether commands of `size` bytes could take the namespace past its limit. */
+bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
+
+/* The slow paths of the functions below. */
+bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
+void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
+void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id);
+
+/* A change that does not grow always fits, even above the limit. */
+static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth)
+{
+    return fsm->limited_namespaces == 0 || growth <= 0 || fsm->usage_admitted ||
+           vxc_limit_has_room(fsm, namespace_id, (uint64_t)growth);
+}
+
+/* The same; when it returns false, *result is the error. */
+static inline bool vxc_usage_admit(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
+                                   struct vxc_result *result)
+{
+    if (vxc_usage_fits(fsm, namespace_id, growth)) {
+        return true;
+    }
+    vxc_result_fail(result, VXC_ELIMIT, vxc_text_namespace_bytes);
+    return false;
+}
+
+static inline void vxc_usage_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
+{
+    if (fsm->limited_namespaces != 0 && bytes != 0) {
+        vxc_limit_move(fsm, namespace_id, bytes);
+    }
+}
+
+/* A map entry was given a time to live. Invalidates pointers to objects. */
+static inline void vxc_usage_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    if (fsm->limited_namespaces != 0) {
+        vxc_limit_note_ttl(fsm, namespace_id);
+    }
+}
+
+/* ---- usage.c: measures a namespace in steps, between which the table must not change ---- */
+
+struct vxc_usage_scan {
+    uint64_t namespace_id;
+    uint64_t bytes; /* so far */
+
+    /* private; zero at first */
+    unsigned source;
+    struct vxc_row_key last;
+};
+
+/* Reads a bounded number of rows. True when scan->bytes is complete. */
+bool vxc_usage_scan_step(struct vxc_fsm *fsm, struct vxc_usage_scan *scan);
+
+/* What a row contributes to the namespace, by the module that owns the row; -1: it is malformed. */
+typedef int64_t vxc_row_usage_cb(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                                 struct vxc_slice body);
+vxc_row_usage_cb vxc_object_row_usage; /* a row of `names`, with all elements */
+vxc_row_usage_cb vxc_counter_row_usage;
+vxc_row_usage_cb vxc_lock_row_usage;    /* with its waiters */
+vxc_row_usage_cb vxc_address_row_usage; /* a header counts for all its registrations */
+vxc_row_usage_cb vxc_node_row_usage;
+vxc_row_usage_cb vxc_watch_row_usage;
+
+#endif

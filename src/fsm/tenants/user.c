@@ -1,0 +1,608 @@
+/* Users.
+ *
+ *   USER_SET     name, a enum vxc_user_set_flags, value three lists (user.h), b guard: unless 0,
+ *                the index of the user's last change → found = it is new
+ *   USER_REMOVE  name → found = there was one
+ *   USER_LIST    key cursor, b limits → pairs (name, body of the row), in the order of names
+ *
+ * Rows.  'u' name          index u64 of its last change | grants | tokens | certificates (`bytes`)
+ *        'c' certificate   name of the user; of a retired name a zero byte, then its last user
+ *
+ * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate
+ * could become another identity with more permissions.
+ */
+#include "fsm/tenants/user.h"
+
+#include "base/limits.h"
+#include "fsm/inspect/describe.h"
+#include "fsm/memory.h"
+#include "fsm/state.h"
+#include "fsm/tenants/usage.h"
+
+enum { USER_TAG = 'u', CERTIFICATE_TAG = 'c', ITEM_HEAD_SIZE = 4 };
+
+struct vxc_users {
+    uint32_t count;
+    uint64_t changes; /* of this process */
+};
+
+/* ---- names and grants ---- */
+
+bool vxc_user_name_is_valid(struct vxc_slice name)
+{
+    for (size_t i = 0; i < name.size; i++) {
+        const uint8_t c = name.data[i];
+        if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+              (c != '\0' && strchr("-_.@:/", c) != NULL))) {
+            return false;
+        }
+    }
+    return name.size > 0 && name.size <= VXC_USER_NAME_SIZE_MAX;
+}
+
+static bool is_wildcard(struct vxc_slice name)
+{
+    return name.size > 2 && name.data[0] == '*' && name.data[1] == '.';
+}
+
+bool vxc_certificate_name_is_valid(struct vxc_slice name)
+{
+    return name.size <= VXC_USER_NAME_SIZE_MAX &&
+           vxc_user_name_is_valid(is_wildcard(name) ? vxc_slice(name.data + 1, name.size - 1)
+                                                    : name);
+}
+
+bool vxc_grant_is_of_all(const struct vxc_grant *grant)
+{
+    return grant->namespace_name.size == 1 && grant->namespace_name.data[0] == '*';
+}
+
+int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out)
+{
+    int rv = vxc_buffer_put_u8(out, (uint8_t)grant->level);
+
+    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, grant->namespace_name);
+    return rv != 0 ? rv : vxc_buffer_put_bytes(out, grant->prefix);
+}
+
+int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant)
+{
+    struct vxc_reader reader = vxc_reader(item);
+    const uint8_t level = vxc_reader_u8(&reader);
+
+    grant->level = (enum vxc_level)level;
+    grant->namespace_name = vxc_reader_bytes(&reader);
+    grant->prefix = vxc_reader_bytes(&reader);
+    if (!vxc_reader_at_end(&reader) || level < VXC_LEVEL_READ || level > VXC_LEVEL_MONITOR) {
+        return VXC_EINVAL;
+    }
+    /* operator and monitor are cluster-wide, and sessions have no names to begin with a prefix */
+    return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_is_of_all(grant)) ||
+                   (level >= VXC_LEVEL_ADMIN && grant->prefix.size > 0)
+               ? VXC_EINVAL
+               : 0;
+}
+
+/* ---- the lists of a user ---- */
+
+int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out)
+{
+    int rv = vxc_buffer_put_bytes(out, lists->grants);
+
+    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, lists->tokens);
+    return rv != 0 ? rv : vxc_buffer_put_bytes(out, lists->certificates);
+}
+
+static bool read_lists(struct vxc_reader *reader, struct vxc_user_lists *lists)
+{
+    lists->grants = vxc_reader_bytes(reader);
+    lists->tokens = vxc_reader_bytes(reader);
+    lists->certificates = vxc_reader_bytes(reader);
+    return vxc_reader_at_end(reader);
+}
+
+static bool is_grant(struct vxc_slice item)
+{
+    struct vxc_grant grant;
+
+    return vxc_grant_decode(item, &grant) == 0;
+}
+
+static bool is_hash(struct vxc_slice item)
+{
+    return item.size == VXC_USER_HASH_SIZE;
+}
+
+static bool is_list_of(struct vxc_slice list, uint32_t count_max, bool (*is_one)(struct vxc_slice))
+{
+    struct vxc_slice rest, item;
+    uint32_t count;
+
+    if (vxc_list_read_head(list, &count, &rest) != 0 || count > count_max) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (vxc_list_next(&rest, &item) != 0 || !is_one(item)) {
+            return false;
+        }
+    }
+    return rest.size == 0;
+}
+
+/* ---- rows ---- */
+
+static void row_key_of(uint8_t tag, struct vxc_slice name, struct vxc_row_key *key)
+{
+    vxc_row_key_begin(key);
+    vxc_row_key_u8(key, tag);
+    vxc_row_key_user(key, name); /* as it is: names are short */
+}
+
+static bool row_decode(struct vxc_slice body, struct vxc_user_view *view)
+{
+    struct vxc_reader reader = vxc_reader(body);
+
+    view->index = vxc_reader_u64(&reader);
+    return read_lists(&reader, &view->lists);
+}
+
+int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view)
+{
+    struct vxc_row_key key;
+    struct vxc_slice body;
+
+    if (!vxc_user_name_is_valid(name)) {
+        return VXC_ENOTFOUND;
+    }
+    row_key_of(USER_TAG, name, &key);
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &body) != 0) {
+        return VXC_ENOTFOUND;
+    }
+    if (!row_decode(body, view)) {
+        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed user");
+        return VXC_ENOTFOUND;
+    }
+    return 0;
+}
+
+struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate)
+{
+    struct vxc_row_key key;
+    struct vxc_slice body;
+
+    if (!vxc_certificate_name_is_valid(certificate)) {
+        return (struct vxc_name_owner){0};
+    }
+    row_key_of(CERTIFICATE_TAG, certificate, &key);
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &body) != 0) {
+        return (struct vxc_name_owner){0};
+    }
+    return body.size > 0 && body.data[0] == 0
+               ? (struct vxc_name_owner){vxc_slice(body.data + 1, body.size - 1), true}
+               : (struct vxc_name_owner){body, false};
+}
+
+/* ---- birth and death ---- */
+
+int vxc_users_create(struct vxc_fsm *fsm, struct vxc_error *err)
+{
+    static const uint8_t tag = USER_TAG;
+    struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+    int rv = 0;
+
+    fsm->users = vxc_must_calloc(1, sizeof *fsm->users);
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
+    while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
+        struct vxc_user_view view;
+        fsm->users->count++;
+        rv = row_decode(body, &view) ? 0 : VXC_ECORRUPT;
+    }
+    vxc_table_scan_close(scan);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt user row in database cluster");
+}
+
+void vxc_users_free(struct vxc_fsm *fsm)
+{
+    vxc_free(fsm->users);
+    fsm->users = NULL;
+}
+
+bool vxc_fsm_has_users(const struct vxc_fsm *fsm)
+{
+    return fsm->users->count > 0;
+}
+
+int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_error *err)
+{
+    static const uint8_t tag = USER_TAG;
+    const struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_store_cursor *cursor;
+    struct vxc_slice key, body;
+    int rv = vxc_store_cursor_open(store, VXC_DB_CLUSTER, prefix, prefix, &cursor, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_store_cursor_next(cursor, &key, &body, err);
+    vxc_store_cursor_close(cursor);
+    *has_users = rv == 0;
+    return rv == VXC_ENOTFOUND ? 0 : rv;
+}
+
+uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm)
+{
+    return fsm->users->changes;
+}
+
+/* ---- changes ---- */
+
+/* The newest tokens of both lists. */
+static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc_buffer *out)
+{
+    const struct vxc_slice lists[] = {young, old};
+    uint32_t kept = 0;
+
+    vxc_must(vxc_buffer_put_u32(out, 0));
+    for (int i = 0; i < 2; i++) {
+        struct vxc_slice rest, item;
+        uint32_t count;
+
+        vxc_must(vxc_list_read_head(lists[i], &count, &rest)); /* both were looked at */
+        for (; count > 0 && kept < VXC_USER_TOKENS_MAX; count--, kept++) {
+            vxc_must(vxc_list_next(&rest, &item));
+            vxc_must(vxc_buffer_put_bytes(out, item));
+        }
+    }
+    vxc_store_u32(out->data, kept);
+}
+
+/* Does another user have one of these names? */
+static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slice certificates)
+{
+    struct vxc_slice rest, item;
+    uint32_t count;
+
+    vxc_must(vxc_list_read_head(certificates, &count, &rest));
+    for (; count > 0; count--) {
+        struct vxc_name_owner owner;
+
+        vxc_must(vxc_list_next(&rest, &item));
+        owner = vxc_fsm_name_owner(fsm, item);
+        if (owner.user.size > 0 && !owner.is_retired && !vxc_slice_equal(owner.user, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A user of size 0 deletes the row. */
+static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
+                      struct vxc_name_owner owner)
+{
+    static const uint8_t retired = 0;
+    struct vxc_row_key key;
+
+    row_key_of(CERTIFICATE_TAG, certificate, &key);
+    if (owner.user.size > 0) {
+        vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key),
+                      vxc_slice(&retired, owner.is_retired), owner.user);
+    } else {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
+    }
+}
+
+/* The list is not in a row: changing one moves others. */
+static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates,
+                              struct vxc_name_owner owner)
+{
+    struct vxc_slice rest, item;
+    uint32_t count;
+
+    vxc_must(vxc_list_read_head(certificates, &count, &rest));
+    for (; count > 0; count--) {
+        vxc_must(vxc_list_next(&rest, &item));
+        set_owner(fsm, item, owner);
+    }
+}
+
+/* The owner of a name that this user no longer has. */
+static struct vxc_name_owner former(const struct vxc_fsm *fsm, struct vxc_slice user)
+{
+    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_refusal(user)
+               ? (struct vxc_name_owner){0}
+               : (struct vxc_name_owner){user, true};
+}
+
+/* Those of a user's row. */
+static void take_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
+                              const struct vxc_user_view *user)
+{
+    struct vxc_slice copy = vxc_must_copy(user->lists.certificates);
+
+    give_certificates(fsm, copy, former(fsm, name));
+    vxc_slice_free(&copy);
+}
+
+static bool is_empty(struct vxc_slice list)
+{
+    return is_list_of(list, 0, is_hash);
+}
+
+bool vxc_user_is_refusal(struct vxc_slice name)
+{
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_REFUSED));
+}
+
+static bool is_key_name(struct vxc_slice name)
+{
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY));
+}
+
+static bool is_format_1_grant(struct vxc_slice item)
+{
+    return is_grant(item) && item.data[0] != VXC_LEVEL_MONITOR;
+}
+
+/* Reads the lists of a USER_SET. Returns why they are invalid, or NULL. */
+static const char *lists_problem(const struct vxc_command *command, struct vxc_user_lists *lists)
+{
+    struct vxc_reader reader = vxc_reader(command->value);
+
+    if (!vxc_user_name_is_valid(command->name)) {
+        return "a user name must be 1 to 253 characters: letters, digits and -_.@:/";
+    }
+    if (!read_lists(&reader, lists)) {
+        return "malformed user: expected lists of grants, tokens and certificate names";
+    }
+    if (!is_list_of(lists->grants, UINT32_MAX, is_grant)) {
+        return "invalid grant: expected read, write or admin on a namespace, read or write on a "
+               "name prefix, monitor, or operator";
+    }
+    if (!is_list_of(lists->tokens, VXC_USER_TOKENS_MAX, is_hash)) {
+        return "a user can have at most 4 tokens, each given as a SHA-256 hash";
+    }
+    if (!is_list_of(lists->certificates, UINT32_MAX, vxc_certificate_name_is_valid)) {
+        return "a certificate name must be 1 to 253 characters (letters, digits and -_.@:/) and "
+               "may start with \"*.\"";
+    }
+    if (vxc_user_is_refusal(command->name) &&
+        !(is_empty(lists->grants) && is_empty(lists->tokens) &&
+          is_list_of(lists->certificates, 1, is_key_name))) {
+        return "a revoked certificate cannot have grants, tokens or certificate names";
+    }
+    return NULL;
+}
+
+bool vxc_user_set_needs_format_3(const struct vxc_command *command)
+{
+    struct vxc_user_lists lists;
+
+    return lists_problem(command, &lists) == NULL &&
+           (command->b != 0 || !is_list_of(lists.grants, UINT32_MAX, is_format_1_grant) ||
+            !is_list_of(lists.certificates, vxc_user_is_refusal(command->name) ? 0 : UINT32_MAX,
+                        vxc_user_name_is_valid));
+}
+
+/* A primary of an earlier release proposes any lists, so they must fail here with its code. */
+static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
+                       struct vxc_user_lists *lists, struct vxc_result *result)
+{
+    const char *text = lists_problem(command, lists);
+
+    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command)) {
+        text = VXC_TEXT_NEEDS_FORMAT_3;
+    }
+    if (text != NULL) {
+        vxc_result_fail(result, VXC_EINVAL, text);
+    }
+    return result->code;
+}
+
+/* May it be what is wanted? `body` is the whole row. */
+static bool may_become(struct vxc_fsm *fsm, const struct vxc_command *command, bool known,
+                       const struct vxc_user_lists *wanted, size_t size, struct vxc_result *result)
+{
+    if (known && (command->a & VXC_USER_NEW) != 0) {
+        vxc_result_fail(result, VXC_EEXISTS, "a user with this name already exists");
+    } else if (!known && (command->a & VXC_USER_KNOWN) != 0) {
+        vxc_result_fail(result, VXC_ENOTFOUND, "user not found");
+    } else if (!known && fsm->users->count >= VXC_USERS_MAX) {
+        vxc_result_fail(result, VXC_ELIMIT,
+                        "the limit of 10000 users is reached; remove a user first");
+    } else if (size > VXC_USER_SIZE_MAX) {
+        vxc_result_fail(result, VXC_ETOOBIG,
+                        "the grants and certificate names of the user exceed the limit of 4 KiB");
+    } else if (is_taken(fsm, command->name, wanted->certificates)) {
+        vxc_result_fail(result, VXC_ECONFLICT,
+                        "this certificate name already belongs to another user");
+    }
+    return result->code == 0;
+}
+
+static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct vxc_result *result)
+{
+    struct vxc_buffer tokens = {0};
+    struct vxc_buffer body = {0};
+    struct vxc_user_view old = {0};
+    struct vxc_user_lists wanted;
+    struct vxc_row_key key;
+    bool known;
+
+    if (check_lists(fsm, command, &wanted, result) != 0) {
+        return;
+    }
+    known = vxc_fsm_user(fsm, command->name, &old) == 0;
+    if (command->b != 0 && command->b != old.index) {
+        vxc_result_fail(result, VXC_ECONFLICT, "the user was changed concurrently; retry");
+        return;
+    }
+    if ((command->a & VXC_USER_KEEP_GRANTS) != 0) {
+        wanted.grants = old.lists.grants;
+    }
+    if ((command->a & VXC_USER_KEEP_CERTIFICATES) != 0) {
+        wanted.certificates = old.lists.certificates;
+    }
+    if ((command->a & VXC_USER_KEEP_TOKENS) != 0) {
+        join_tokens(wanted.tokens, old.lists.tokens, &tokens);
+        wanted.tokens = vxc_buffer_slice(&tokens);
+    }
+    vxc_must(vxc_buffer_put_u64(&body, fsm->index));
+    vxc_must(vxc_user_lists_encode(&wanted, &body));
+    if (may_become(fsm, command, known, &wanted, body.size, result)) {
+        struct vxc_user_view view;
+        struct vxc_name_owner own;
+
+        (void)row_decode(vxc_buffer_slice(&body), &view); /* borrows from the body alone */
+        take_certificates(fsm, command->name, &old);
+        own = vxc_fsm_name_owner(fsm, command->name);
+        if (own.is_retired && (!known || vxc_slice_equal(own.user, command->name))) {
+            set_owner(fsm, command->name, (struct vxc_name_owner){0});
+        }
+        give_certificates(fsm, view.lists.certificates,
+                          (struct vxc_name_owner){command->name, false});
+        row_key_of(USER_TAG, command->name, &key);
+        vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_buffer_slice(&body),
+                      vxc_slice(NULL, 0));
+        fsm->users->count += known ? 0 : 1;
+        fsm->users->changes++;
+        result->found = !known;
+    }
+    vxc_buffer_free(&tokens);
+    vxc_buffer_free(&body);
+}
+
+static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct vxc_result *result)
+{
+    struct vxc_user_view old;
+    struct vxc_row_key key;
+
+    if (vxc_fsm_user(fsm, command->name, &old) != 0) {
+        return;
+    }
+    take_certificates(fsm, command->name, &old);
+    if (vxc_fsm_name_owner(fsm, command->name).user.size == 0) {
+        set_owner(fsm, command->name, former(fsm, command->name));
+    }
+    row_key_of(USER_TAG, command->name, &key);
+    vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
+    vxc_limits_drop_user(fsm, command->name);
+    fsm->users->count--;
+    fsm->users->changes++;
+    result->found = true;
+}
+
+void vxc_user_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                    struct vxc_result *result)
+{
+    if (command->op == VXC_OP_USER_SET) {
+        apply_set(fsm, command, result);
+    } else {
+        apply_remove(fsm, command, result);
+    }
+}
+
+/* ---- inspection ---- */
+
+static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
+                     struct vxc_buffer *work, struct vxc_page_row *row)
+{
+    struct vxc_user_view view;
+
+    (void)fsm, (void)work;
+    *row = (struct vxc_page_row){vxc_slice(key.data + 1, key.size - 1), body, true};
+    return row_decode(body, &view);
+}
+
+void vxc_user_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
+{
+    struct vxc_page_source source = {
+        .db = VXC_DB_CLUSTER, .damaged = "malformed user", .read = read_row};
+
+    vxc_row_key_begin(&source.prefix);
+    vxc_row_key_u8(&source.prefix, USER_TAG);
+    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+}
+
+static void describe_grants(struct vxc_slice list, struct vxc_json *json)
+{
+    static const char *const levels[] = {
+#define X(NAME, number, text) [number] = (text),
+        VXC_LEVEL_MAP(X)
+#undef X
+    };
+    struct vxc_slice rest, item;
+    uint32_t count = 0;
+
+    vxc_json_array_open(json, "grants");
+    if (vxc_list_read_head(list, &count, &rest) != 0) {
+        count = 0;
+    }
+    for (; count > 0; count--) {
+        struct vxc_grant grant;
+
+        if (vxc_list_next(&rest, &item) != 0 || vxc_grant_decode(item, &grant) != 0) {
+            break;
+        }
+        vxc_json_item_open(json);
+        vxc_json_string(json, "level", levels[grant.level]);
+        vxc_json_bytes(json, "namespace", grant.namespace_name);
+        if (grant.prefix.size > 0) {
+            vxc_json_bytes(json, "prefix", grant.prefix);
+        }
+        vxc_json_item_close(json);
+    }
+    vxc_json_array_close(json);
+}
+
+static void describe_lists(const struct vxc_user_lists *lists, struct vxc_json *json)
+{
+    struct vxc_slice rest, item;
+    uint32_t count = 0;
+
+    describe_grants(lists->grants, json);
+    (void)vxc_list_read_head(lists->tokens, &count, &rest); /* 0 when it cannot be read */
+    vxc_json_u64(json, "tokens", count);
+    vxc_json_array_open(json, "certificates");
+    if (vxc_list_read_head(lists->certificates, &count, &rest) != 0) {
+        count = 0;
+    }
+    for (; count > 0 && vxc_list_next(&rest, &item) == 0; count--) {
+        vxc_json_item_open(json);
+        vxc_json_bytes(json, "name", item);
+        vxc_json_item_close(json);
+    }
+    vxc_json_array_close(json);
+}
+
+int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+{
+    struct vxc_user_view view;
+
+    if (key.data[0] == CERTIFICATE_TAG) {
+        return VXC_ENOTFOUND; /* the user's row says it too */
+    }
+    if (key.data[0] != USER_TAG || !row_decode(body, &view)) {
+        return VXC_ECORRUPT;
+    }
+    vxc_json_bytes(json, "user", vxc_slice(key.data + 1, key.size - 1));
+    vxc_json_u64(json, "index", view.index);
+    describe_lists(&view.lists, json);
+    return json->code;
+}
+
+void vxc_user_describe_set(const struct vxc_command *command, struct vxc_json *json)
+{
+    struct vxc_reader reader = vxc_reader(command->value);
+    struct vxc_user_lists lists;
+
+    vxc_json_string(json, "op", vxc_op_name(command->op));
+    vxc_json_bytes(json, "user", command->name);
+    vxc_json_i64(json, "flags", command->a);
+    if (read_lists(&reader, &lists)) {
+        describe_lists(&lists, json);
+    }
+}

@@ -1,0 +1,523 @@
+/* Audit lines for operator requests, clears and destroys. */
+#include "base/check.h"
+#include "base/memory.h"
+#include "fsm/tenants/user.h"
+#include "gateway/internal.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    WHAT_SIZE = 32,           /* bytes: more than the name of any request */
+    DETAILS_SIZE = 1150,      /* bytes that a log line has left besides two user names */
+    GRANT_NAME_SIZE_MAX = 128 /* bytes of a namespace or prefix: one escaped grant fits into that */
+};
+
+enum branch { ALWAYS, THEN, ELSE, DESTROYED /* a join destroyed ephemeral objects */ };
+
+struct line {
+    struct line *next;
+    enum branch branch;
+    char what[WHAT_SIZE];
+    const char *details; /* further fields, each behind a space; in `name`'s allocation */
+    char name[];
+};
+
+struct vxc_audit_record {
+    struct line *first, **end;
+    char *user;
+    char *address;
+    const char *source; /* static; NULL = a client */
+    uint64_t member;    /* replaces the name; 0 = it does not */
+    bool has_namespace;
+    bool has_cursor; /* of a prune */
+    char space[VXC_AUDIT_TEXT_SIZE];
+};
+
+/* ---- records ---- */
+
+static void free_record(struct vxc_pending *r)
+{
+    struct vxc_audit_record *record = r->audit;
+
+    while (record->first != NULL) {
+        struct line *next = record->first->next;
+
+        vxc_free(record->first);
+        record->first = next;
+    }
+    vxc_free(record->user);
+    vxc_free(record->address);
+    vxc_free(record);
+    r->audit = NULL;
+}
+
+static int begin_record(struct vxc_pending *r)
+{
+    const struct vxc_caller *caller = r->caller;
+    struct vxc_audit_record *record = vxc_calloc(1, sizeof *record);
+
+    if (record == NULL) {
+        return VXC_ENOMEM;
+    }
+    r->audit = record;
+    record->end = &record->first;
+    record->user = vxc_strdup(vxc_identity_name(caller));
+    record->address = vxc_strdup(caller->conn != NULL ? vxc_conn_address(caller->conn) : "-");
+    record->source = caller->conn != NULL ? vxc_conn_source(caller->conn) : NULL;
+    if (record->user == NULL || record->address == NULL) {
+        free_record(r);
+        return VXC_ENOMEM;
+    }
+    return 0;
+}
+
+static void set_namespace(struct vxc_pending *r, uint64_t id)
+{
+    r->audit->has_namespace = true;
+    vxc_audit_namespace(r->caller->gateway, id, r->audit->space);
+}
+
+static int add_line(struct vxc_audit_record *record, enum branch branch, const char *what,
+                    const char *name, const char *details)
+{
+    const size_t name_size = strlen(name) + 1;
+    const size_t details_size = strlen(details) + 1;
+    struct line *line = vxc_malloc(sizeof *line + name_size + details_size);
+
+    if (line == NULL) {
+        return VXC_ENOMEM;
+    }
+    *line = (struct line){.branch = branch};
+    for (size_t i = 0; what[i] != '\0' && i < WHAT_SIZE - 1; i++) { /* "map clear" is map_clear */
+        line->what[i] = what[i] == ' ' || what[i] == '-' ? '_' : what[i];
+    }
+    memcpy(line->name, name, name_size);
+    line->details = memcpy(line->name + name_size, details, details_size);
+    *record->end = line;
+    record->end = &line->next;
+    return 0;
+}
+
+/* ---- operator requests ---- */
+
+/* The fields of a request. Those that do not fit into one line continue on the next. */
+struct details {
+    struct vxc_audit_record *record;
+    const char *what;
+    char name[VXC_AUDIT_TEXT_SIZE];
+    char text[DETAILS_SIZE];
+    size_t used;
+    unsigned lines;
+    int rv;
+};
+
+static void put(struct details *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void put(struct details *d, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(d->text + d->used, sizeof d->text - d->used, format, args);
+    va_end(args);
+    d->used += strlen(d->text + d->used);
+}
+
+static void end_line(struct details *d)
+{
+    d->rv = d->rv != 0 ? d->rv : add_line(d->record, ALWAYS, d->what, d->name, d->text);
+    d->used = 0;
+    d->lines++;
+}
+
+/* The syntax of vxc user set --grant. */
+static void format_grant(struct vxc_slice item, char text[DETAILS_SIZE])
+{
+    static const char *const levels[] = {
+#define X(NAME, number, name) [number] = (name),
+        VXC_LEVEL_MAP(X)
+#undef X
+    };
+    char space[VXC_AUDIT_TEXT_SIZE];
+    char prefix[VXC_AUDIT_TEXT_SIZE];
+    struct vxc_grant grant;
+    size_t used;
+
+    if (vxc_grant_decode(item, &grant) != 0) {
+        (void)snprintf(text, DETAILS_SIZE, "?");
+        return;
+    }
+    used = (size_t)snprintf(text, DETAILS_SIZE, "%s", levels[grant.level]);
+    if (grant.level == VXC_LEVEL_OPERATOR || grant.level == VXC_LEVEL_MONITOR) {
+        return;
+    }
+    vxc_audit_escape(grant.namespace_name, GRANT_NAME_SIZE_MAX, space);
+    vxc_audit_escape(grant.prefix, GRANT_NAME_SIZE_MAX, prefix);
+    text[used++] = ':';
+    for (const char *c = space; *c != '\0'; c++) {
+        if (*c == '/') {
+            text[used++] = '\\';
+        }
+        text[used++] = *c;
+    }
+    (void)snprintf(text + used, DETAILS_SIZE - used, "%s%s", prefix[0] != '\0' ? "/" : "", prefix);
+}
+
+static void format_certificate(struct vxc_slice item, char text[DETAILS_SIZE])
+{
+    if (vxc_certificate_name_is_valid(item)) {
+        (void)snprintf(text, DETAILS_SIZE, "%.*s", (int)item.size, (const char *)item.data);
+    } else {
+        vxc_audit_escape(item, VXC_AUDIT_NAME_SIZE_MAX, text);
+    }
+}
+
+/* key="first second" */
+static void put_list(struct details *d, const char *key, struct vxc_list list,
+                     void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
+{
+    enum { FRAME_SIZE = 48 }; /* bytes for this key and its quotes, and an empty list behind it */
+    struct vxc_slice item;
+    bool is_open = false;
+
+    if (list.raw.size > VXC_USER_SIZE_MAX) {
+        return; /* the request fails */
+    }
+    if (list.count == 0) {
+        put(d, " %s=\"\"", key);
+    }
+    while (vxc_list_next_item(&list, &item)) {
+        char text[DETAILS_SIZE];
+
+        format(item, text);
+        if (d->used + strlen(text) + FRAME_SIZE > sizeof d->text) {
+            put(d, "%s", is_open ? "\"" : "");
+            end_line(d);
+            put(d, " part=%u", d->lines + 1);
+            is_open = false;
+        }
+        if (is_open) {
+            put(d, " %s", text);
+        } else {
+            put(d, " %s=\"%s", key, text);
+        }
+        is_open = true;
+    }
+    put(d, "%s", is_open ? "\"" : "");
+}
+
+/* A list that the request leaves unchanged has no field. */
+static void put_user(struct details *d, const struct vxc_msg_user_set *set)
+{
+    put(d, " tokens_issued=%u", (unsigned)set->tokens.count);
+    if ((set->flags & VXC_USER_NEW) == 0) {
+        put(d, " old_tokens=%s", (set->flags & VXC_USER_KEEP_TOKENS) != 0 ? "kept" : "revoked");
+    }
+    if (!vxc_user_name_is_valid(set->name)) {
+        return; /* the request fails, and the escaped name may need the line */
+    }
+    if ((set->flags & VXC_USER_KEEP_GRANTS) == 0) {
+        put_list(d, "grants", set->grants, format_grant);
+    }
+    if ((set->flags & VXC_USER_KEEP_CERTIFICATES) == 0) {
+        put_list(d, "certificates", set->certificates, format_certificate);
+    }
+}
+
+static void put_name(struct details *d, const char *key, struct vxc_slice name)
+{
+    char text[VXC_AUDIT_TEXT_SIZE];
+
+    vxc_audit_escape(name, GRANT_NAME_SIZE_MAX, text);
+    if (name.size > 0) {
+        put(d, " %s=\"%s\"", key, text);
+    }
+}
+
+static void put_session(struct details *d, struct vxc_pending *r, uint64_t session)
+{
+    struct vxc_fsm *fsm = r->caller->gateway->options.fsm;
+    struct vxc_session_view view;
+
+    if (vxc_fsm_session(fsm, session, &view) == 0) {
+        put_name(d, "node_id", view.node_id);
+        set_namespace(r, view.namespace_id);
+    }
+}
+
+int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
+{
+    VXC_UNINITIALIZED struct details d;
+
+    if (vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_REQUEST) {
+        return 0;
+    }
+    if (begin_record(r) != 0) {
+        return VXC_ENOMEM;
+    }
+    d = (struct details){.record = r->audit, .what = vxc_message_schema(m->kind)->name};
+    vxc_audit_object(m, d.name);
+    switch (m->kind) {
+    case VXC_KIND_USER_SET:
+        put_user(&d, &m->user_set);
+        break;
+    case VXC_KIND_SESSION_EXPIRE:
+        put_session(&d, r, m->session_expire.session);
+        break;
+    case VXC_KIND_NAMESPACE_PRUNE:
+        set_namespace(r, r->caller->namespace_id);
+        r->audit->has_cursor = m->namespace_prune.cursor.present;
+        break;
+    case VXC_KIND_LIMIT_SET:
+        put(&d, " resource=%s limit=%" PRIu64,
+            vxc_resource_name(m->limit_set.resource) != NULL
+                ? vxc_resource_name(m->limit_set.resource)
+                : "-",
+            m->limit_set.limit);
+        break;
+    case VXC_KIND_SITE_FAILOVER:
+        put(&d, " flags=%" PRIu64, (uint64_t)m->site_failover.flags);
+        break;
+    case VXC_KIND_MEMBER_ADD:
+        put_name(&d, "member_address", m->member_add.address);
+        break;
+    default:
+        break;
+    }
+    end_line(&d);
+    return d.rv;
+}
+
+void vxc_audit_name_member(struct vxc_pending *r, uint64_t id)
+{
+    r->audit->member = id;
+}
+
+/* ---- clears and destroys ---- */
+
+static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
+                       const struct vxc_command *command, enum branch branch)
+{
+    const struct vxc_op_info *op = vxc_op_info(command->op);
+
+    if (branch != DESTROYED && op->audit != VXC_AUDIT_OBJECT) {
+        return 0;
+    }
+    if (r->audit == NULL) {
+        if (begin_record(r) != 0) {
+            return VXC_ENOMEM;
+        }
+        set_namespace(r, namespace_id);
+    }
+    char name[VXC_AUDIT_TEXT_SIZE];
+
+    vxc_audit_escape(command->name, VXC_AUDIT_NAME_SIZE_MAX, name);
+    return add_line(r->audit, branch, branch == DESTROYED ? "ephemeral_destroy" : op->name, name,
+                    "");
+}
+
+static bool next_command(struct vxc_slice *rest, struct vxc_command *command)
+{
+    struct vxc_slice item;
+
+    return vxc_list_next(rest, &item) == 0 && vxc_command_decode(item, command) == 0;
+}
+
+/* A state sync sets a counter by destroying it and adding to it (sync.c). */
+static bool sets_counter(const struct vxc_command *command, struct vxc_slice rest)
+{
+    struct vxc_command next;
+
+    return command->op == VXC_OP_COUNTER_DESTROY && next_command(&rest, &next) &&
+           next.op == VXC_OP_COUNTER_ADD && vxc_slice_equal(next.name, command->name);
+}
+
+/* A malformed list is refused when it is proposed. */
+static int add_list(struct vxc_pending *r, uint64_t namespace_id, struct vxc_slice list,
+                    enum branch branch)
+{
+    struct vxc_command command;
+    struct vxc_slice rest;
+    uint32_t count;
+    int rv = 0;
+
+    if (vxc_list_read_head(list, &count, &rest) != 0) {
+        return 0;
+    }
+    while (rv == 0 && next_command(&rest, &command)) {
+        if (branch != ALWAYS || !sets_counter(&command, rest)) {
+            rv = add_removal(r, namespace_id, &command, branch);
+        }
+    }
+    return rv;
+}
+
+/* One line for each pattern. A list that is too long is rejected when it is applied. */
+static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
+{
+    struct vxc_command pattern = {0};
+    struct vxc_slice rest;
+    uint32_t count;
+    int rv = 0;
+
+    if (vxc_list_read_head(join->expect, &count, &rest) != 0 ||
+        count > VXC_EPHEMERAL_PATTERNS_MAX) {
+        return 0;
+    }
+    while (rv == 0 && vxc_list_next(&rest, &pattern.name) == 0) {
+        rv = add_removal(r, join->namespace_id, &pattern, DESTROYED);
+    }
+    return rv;
+}
+
+int vxc_audit_prepare(struct vxc_pending *r, const struct vxc_command *command)
+{
+    const uint64_t space = command->namespace_id;
+    int rv;
+
+    switch (command->op) {
+    case VXC_OP_TRANSACTION:
+        rv = add_list(r, space, command->value, THEN);
+        return rv != 0 ? rv : add_list(r, space, command->expect, ELSE);
+    case VXC_OP_STATE_SYNC:
+        return add_list(r, space, command->value, ALWAYS);
+    case VXC_OP_NODE_JOIN:
+        return add_ephemeral(r, command);
+    default:
+        return add_removal(r, space, command, ALWAYS);
+    }
+}
+
+/* ---- outcomes ---- */
+
+static const char *outcome(int code)
+{
+    return code == 0 ? "ok" : vxc_error_name(code);
+}
+
+/* Whether the user, session or namespace existed before the request. */
+static const char *found_field(uint16_t kind, const struct vxc_result *result)
+{
+    if (result->code != 0 ||
+        (kind != VXC_KIND_USER_SET && kind != VXC_KIND_USER_REMOVE &&
+         kind != VXC_KIND_SESSION_EXPIRE && kind != VXC_KIND_NAMESPACE_REMOVE)) {
+        return "";
+    }
+    /* The result of a user_set says that the user is new. */
+    return result->found != (kind == VXC_KIND_USER_SET) ? " found=yes" : " found=no";
+}
+
+static void log_line(const struct vxc_pending *r, const struct line *line,
+                     const struct vxc_result *result)
+{
+    const struct vxc_audit_record *record = r->audit;
+    char space[VXC_AUDIT_TEXT_SIZE + sizeof "namespace=\"\" "] = "";
+    char rest[sizeof space + DETAILS_SIZE + 96];
+    char member[24];
+
+    if (record->has_namespace) {
+        (void)snprintf(space, sizeof space, "namespace=\"%s\" ", record->space);
+    }
+    (void)snprintf(member, sizeof member, "%" PRIu64, record->member);
+    (void)snprintf(rest, sizeof rest, "%sindex=%" PRIu64 "%s%s%s%s", space,
+                   result->code == 0 ? result->index : 0, found_field(r->kind, result),
+                   line->details, record->source != NULL ? " source=" : "",
+                   record->source != NULL ? record->source : "");
+    vxc_logger_audit(r->caller->gateway->options.logger,
+                     vxc_message_schema(r->kind)->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
+                     "user=%s address=%s what=%s name=%s result=%s %s", record->user,
+                     record->address, line->what, record->member != 0 ? member : line->name,
+                     outcome(result->code), rest);
+}
+
+/* A prune is logged once, not for each step. The client chooses the cursor, so a connection's first
+ * step in a namespace counts as a beginning whatever its cursor is. */
+static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
+{
+    const bool begins = !has_cursor || caller->pruned_namespace_id != caller->namespace_id;
+
+    caller->pruned_namespace_id = caller->namespace_id;
+    return begins;
+}
+
+void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
+{
+    const enum branch skipped = result->found ? ELSE : THEN;
+
+    if (r->audit == NULL) {
+        return;
+    }
+    if (r->kind == VXC_KIND_NAMESPACE_PRUNE && result->code == 0 &&
+        !begins_prune(r->caller, r->audit->has_cursor)) {
+        free_record(r);
+        return;
+    }
+    for (const struct line *line = r->audit->first; line != NULL; line = line->next) {
+        if (line->branch == DESTROYED ? result->token != 0 || result->code == VXC_EUNKNOWN
+                                      : result->code != 0 || line->branch != skipped) {
+            log_line(r, line, result);
+        }
+    }
+    free_record(r);
+}
+
+void vxc_audit_abandon(struct vxc_pending *r)
+{
+    const struct vxc_result result = {.code =
+                                          r->state == VXC_PENDING_REFUSED ? r->code : VXC_EUNKNOWN};
+
+    vxc_audit_result(r, &result);
+}
+
+/* ---- reads ---- */
+
+/* A listing is logged once, not for each page. The client chooses the cursor, so the first page of
+ * a connection counts as a beginning whatever its cursor is. */
+static bool begins_listing(bool *has_listed, bool has_cursor)
+{
+    const bool begins = !*has_listed || !has_cursor;
+
+    *has_listed = true;
+    return begins;
+}
+
+static bool is_audited(struct vxc_caller *caller, const struct vxc_message *m, int code)
+{
+    switch (m->kind) {
+    case VXC_KIND_DUMP:
+        return code != 0 || begins_listing(&caller->has_dumped, m->dump.cursor.present);
+    case VXC_KIND_USER_LIST:
+        return code != 0 || begins_listing(&caller->has_listed_users, m->user_list.cursor.present);
+    case VXC_KIND_SNAPSHOT_GET:
+    case VXC_KIND_SNAPSHOT_READ: /* only the connection that began it can read it */
+        return code != 0 && code != VXC_EBUSY;
+    default:
+        return vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_NO;
+    }
+}
+
+void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *m, uint64_t snapshot,
+                    int code)
+{
+    const char *source;
+
+    if (!is_audited(caller, m, code)) {
+        return;
+    }
+    char name[24] = "-";
+    char rest[64];
+
+    if (snapshot != 0) {
+        (void)snprintf(name, sizeof name, "%" PRIu64, snapshot);
+    }
+    source = vxc_conn_source(caller->conn);
+    (void)snprintf(rest, sizeof rest, "index=%" PRIu64 "%s%s",
+                   code == 0 ? vxc_gateway_applied_index(caller->gateway) : 0,
+                   source != NULL ? " source=" : "", source != NULL ? source : "");
+    vxc_logger_audit(caller->gateway->options.logger, true,
+                     "user=%s address=%s what=%s name=%s result=%s %s", vxc_identity_name(caller),
+                     vxc_conn_address(caller->conn), vxc_message_schema(m->kind)->name, name,
+                     outcome(code), rest);
+}

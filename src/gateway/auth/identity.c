@@ -1,0 +1,420 @@
+/* Who a caller is.
+ *
+ * It is who its token names, else who its certificate names, else the local operator, who may do
+ * everything. What follows from that is worked out in permission.c.
+ *
+ * Who is not known, or whose token is wrong, is answered hello like anybody, and each request
+ * behind it with EDENIED: so clients that do not know that code, too, tell their caller why. The
+ * same is true for a certificate that an operator has refused; a token does not help then.
+ *
+ * revocation.c handles the changes of an identity.
+ */
+#include "base/memory.h"
+#include "fsm/tenants/user.h"
+#include "gateway/internal.h"
+
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <string.h>
+
+static char somebody[] = "?"; /* whose name cannot be shown */
+
+/* What is kept of a certificate, to authenticate it again after a change of users. */
+struct vxc_caller_certificate {
+    char refused_as[sizeof VXC_USER_REFUSED + 64]; /* the user whose existence refuses it */
+    char key_name[sizeof VXC_USER_KEY + 64];       /* the name by which its key is refused */
+    const char *problem;                           /* as in vxc_certificate_shown */
+    char names[];
+};
+
+/* The result of authentication. */
+struct identity {
+    bool is_admin;
+    struct vxc_slice user; /* borrowed */
+    const char *refusal;   /* NULL: it is that user */
+};
+
+static void forget_user(struct vxc_caller *caller)
+{
+    if (caller->user != somebody) {
+        vxc_free(caller->user);
+    }
+    caller->user = NULL;
+    caller->refusal = NULL;
+}
+
+static void enlist(struct vxc_caller *caller)
+{
+    if (!caller->is_listed) {
+        caller->is_listed = true;
+        LIST_INSERT_HEAD(&caller->gateway->access.callers, caller, of_access);
+    }
+}
+
+/* The log index at which the caller's user was changed last; 0 = there is no such user. */
+static uint64_t user_index(const struct vxc_caller *caller)
+{
+    struct vxc_user_view view;
+
+    return vxc_gateway_find_user(caller->gateway, vxc_slice_of_string(caller->user), &view)
+               ? view.index
+               : 0;
+}
+
+/* Nobody can be told apart without memory: the client comes again. */
+static const char *run_out(struct vxc_caller *caller)
+{
+    vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+    return "out of memory";
+}
+
+/* Notes who the caller says that it is. `refusal`: why it is not believed, static; NULL: it is. */
+static void become(struct vxc_caller *caller, struct vxc_slice name, const char *refusal)
+{
+    char *copy = vxc_user_name_is_valid(name) ? vxc_malloc(name.size + 1) : somebody;
+
+    forget_user(caller);
+    if (copy == NULL) {
+        copy = somebody;
+        refusal = run_out(caller);
+    } else if (copy != somebody) {
+        memcpy(copy, name.data, name.size);
+        copy[name.size] = '\0';
+    }
+    caller->user = copy;
+    caller->refusal = refusal;
+    caller->user_index = user_index(caller);
+    enlist(caller);
+    if (refusal != NULL) {
+        vxc_denied_add(caller);
+    } else if (!vxc_rights_are_none(caller)) {
+        vxc_denied_remove(caller);
+    }
+}
+
+/* Is the secret one of the user's? Every hash is compared, and each in constant time. */
+static bool has_token(const struct vxc_user_view *view, struct vxc_slice secret)
+{
+    uint8_t hash[VXC_USER_HASH_SIZE];
+    struct vxc_slice rest, item;
+    uint32_t count;
+    bool found = false;
+
+    vxc_sha256(secret, hash);
+    if (vxc_list_read_head(view->lists.tokens, &count, &rest) != 0) {
+        return false;
+    }
+    for (; count > 0 && vxc_list_next(&rest, &item) == 0; count--) {
+        found |= item.size == sizeof hash && CRYPTO_memcmp(item.data, hash, sizeof hash) == 0;
+    }
+    return found;
+}
+
+struct vxc_slice vxc_identity_token_user(struct vxc_slice token)
+{
+    const size_t tail = 1 + VXC_TOKEN_SECRET_SIZE;
+    const struct vxc_slice name = vxc_slice(token.data, token.size > tail ? token.size - tail : 0);
+
+    return vxc_user_name_is_valid(name) && token.data[name.size] == '.' ? name : vxc_slice(NULL, 0);
+}
+
+static void take_token(struct vxc_caller *caller, struct vxc_slice token)
+{
+    struct vxc_fsm *fsm = caller->gateway->options.fsm;
+    const struct vxc_slice name = vxc_identity_token_user(token);
+    struct vxc_slice secret;
+    struct vxc_user_view view;
+
+    if (name.size == 0) {
+        become(caller, vxc_slice_of_string("?"),
+               "malformed token: expected a user name, a dot and 43 characters");
+        return;
+    }
+    secret = vxc_slice(token.data + name.size + 1, VXC_TOKEN_SECRET_SIZE);
+    if (!vxc_gateway_has_state(caller->gateway)) {
+        become(
+            caller, name,
+            "this node cannot authenticate clients until it has received a snapshot from a peer");
+    } else if (vxc_fsm_user(fsm, name, &view) != 0 || !has_token(&view, secret)) {
+        become(caller, name,
+               "unknown or revoked token; an operator can issue a new one with: vxc user set NAME "
+               "--token-out FILE");
+    } else {
+        become(caller, name, NULL);
+    }
+}
+
+/* The next of some names with blanks between; size 0 = that was all. */
+static struct vxc_slice next_name(const char **names)
+{
+    struct vxc_slice name;
+
+    *names += strspn(*names, " ");
+    name = vxc_slice((const uint8_t *)*names, strcspn(*names, " "));
+    *names += name.size;
+    return name;
+}
+
+static bool is_named(struct vxc_slice name, const char *text)
+{
+    return text != NULL && vxc_slice_equal(name, vxc_slice_of_string(text));
+}
+
+static bool has_name(const char *names, struct vxc_slice wanted)
+{
+    struct vxc_slice name;
+
+    while ((name = next_name(&names)).size > 0) {
+        if (vxc_slice_equal(name, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whose a name in a certificate is: of the user to whom it was given, or whose name it is. */
+static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
+{
+    struct vxc_name_owner owner = {0};
+    struct vxc_user_view view;
+
+    if (vxc_gateway_has_state(g)) {
+        owner = vxc_fsm_name_owner(g->options.fsm, name);
+    }
+    if (owner.user.size == 0 &&
+        (is_named(name, g->options.client_name) || vxc_gateway_find_user(g, name, &view))) {
+        owner.user = name;
+    }
+    return vxc_user_is_refusal(owner.user) ? (struct vxc_name_owner){0} : owner;
+}
+
+/* One of the names is that of the administrator, or belongs to a user. A retired name still counts
+ * for its last user, so that a removal cannot resolve a conflict in favour of another one. */
+static struct identity identity_of_names(const struct vxc_gateway *g, const char *names)
+{
+    const char *rest = names;
+    const struct vxc_slice first = next_name(&rest);
+    struct vxc_name_owner owner = {0};
+    struct vxc_slice name;
+
+    if (g->options.admin_name != NULL &&
+        has_name(names, vxc_slice_of_string(g->options.admin_name))) {
+        return (struct identity){.is_admin = true};
+    }
+    for (rest = names; (name = next_name(&rest)).size > 0;) {
+        const struct vxc_name_owner its = owner_of(g, name);
+
+        if (its.user.size > 0 && owner.user.size > 0 && !vxc_slice_equal(its.user, owner.user)) {
+            return (struct identity){
+                .user = first,
+                .refusal = "the names in the certificate belong to several existing or removed "
+                           "users; assign them to one with: vxc user set USER --certificate NAME"};
+        }
+        if (its.user.size > 0 && (owner.user.size == 0 || !its.is_retired)) {
+            owner = its;
+        }
+    }
+    if (owner.user.size > 0 && !owner.is_retired) {
+        return (struct identity){.user = owner.user};
+    }
+    /* A node's name gives what every user has, so it is no escalation after a removal. */
+    if (g->options.node_name != NULL &&
+        has_name(names, vxc_slice_of_string(g->options.node_name)) &&
+        (owner.user.size == 0 || is_named(owner.user, g->options.node_name))) {
+        return (struct identity){.user = vxc_slice_of_string(g->options.node_name)};
+    }
+    return (struct identity){.user = first,
+                             .refusal =
+                                 "no name in the certificate belongs to a user; an operator can "
+                                 "assign one with: vxc user set USER --certificate NAME"};
+}
+
+/* ---- certificates that are refused ---- */
+
+static bool is_refused(const struct vxc_caller *caller)
+{
+    const struct vxc_caller_certificate *c = caller->certificate;
+    struct vxc_fsm *fsm = caller->gateway->options.fsm;
+    struct vxc_user_view view;
+
+    return vxc_gateway_has_state(caller->gateway) && c != NULL &&
+           (vxc_fsm_user(fsm, vxc_slice_of_string(c->refused_as), &view) == 0 ||
+            vxc_user_is_refusal(vxc_fsm_name_owner(fsm, vxc_slice_of_string(c->key_name)).user));
+}
+
+static struct identity identity_of_certificate(const struct vxc_caller *caller)
+{
+    const struct vxc_caller_certificate *c = caller->certificate;
+    const char *names = c->names;
+
+    if (caller->is_refused) {
+        return (struct identity){.user = next_name(&names),
+                                 .refusal = "this certificate or its key has been revoked (vxc "
+                                            "cert refuse); request a certificate with a new key"};
+    }
+    return c->problem[0] != '\0'
+               ? (struct identity){.user = next_name(&names), .refusal = c->problem}
+               : identity_of_names(caller->gateway, names);
+}
+
+/* ---- the beginning and the end ---- */
+
+static void look_at(struct vxc_caller *caller, const struct vxc_certificate_shown *shown)
+{
+    const size_t names_size = strlen(shown->names) + 1;
+    struct vxc_caller_certificate *c = vxc_malloc(sizeof *c + names_size);
+    struct identity identity;
+
+    if (c == NULL) {
+        caller->is_refused = true; /* it cannot be checked, so a token must not help */
+        become(caller, vxc_slice(NULL, 0), run_out(caller));
+        return;
+    }
+    (void)snprintf(c->refused_as, sizeof c->refused_as, VXC_USER_REFUSED "%s", shown->fingerprint);
+    (void)snprintf(c->key_name, sizeof c->key_name, VXC_USER_KEY "%s", shown->key);
+    c->problem = shown->problem;
+    memcpy(c->names, shown->names, names_size);
+    caller->certificate = c;
+    caller->is_refused = is_refused(caller);
+    enlist(caller);
+    identity = identity_of_certificate(caller);
+    caller->is_admin = identity.is_admin;
+    if (!identity.is_admin) {
+        become(caller, identity.user, identity.refusal);
+    }
+}
+
+/* A user without any grant can still ask for the status, but keeps no client slot. That includes
+ * the generic client certificate under --require-auth, which every tenant has. */
+static void limit_if_powerless(struct vxc_caller *caller)
+{
+    if (!vxc_conn_is_local(caller->conn) && vxc_rights_are_none(caller) &&
+        !is_named(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
+        vxc_denied_add(caller);
+    }
+}
+
+void vxc_identity_begin(struct vxc_caller *caller)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    const char *named = vxc_conn_acts_as(caller->conn);
+    struct vxc_certificate_shown shown = {.problem = ""};
+
+    if (named != NULL) {
+        become(caller, vxc_slice_of_string(named), NULL);
+    } else if (g->options.certificate_of != NULL &&
+               g->options.certificate_of(g->options.data, caller->conn, &shown)) {
+        look_at(caller, &shown);
+    } else if (g->options.refuses_strangers && !vxc_conn_is_local(caller->conn)) {
+        become(
+            caller, vxc_slice(NULL, 0),
+            "authentication required: use a client certificate (--tls) or a token (--token-file)");
+    }
+    caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
+    caller->levels = caller->legacy; /* until it enters another one */
+    limit_if_powerless(caller);
+    vxc_slot_take(caller);
+}
+
+void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
+{
+    if (token.size > 0 && !caller->is_refused) {
+        const bool is_same_user = is_named(vxc_identity_token_user(token), caller->user);
+
+        caller->is_admin = false;
+        caller->has_token = true;
+        take_token(caller, token);
+        limit_if_powerless(caller);
+        vxc_slot_take(caller);
+        caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
+        /* Nothing of the previous identity stays, even if this hello then fails. */
+        caller->levels = caller->namespace_id == VXC_NAMESPACE_NONE
+                             ? vxc_levels_in(caller, vxc_slice(caller->namespace_name,
+                                                               caller->namespace_name_size))
+                             : vxc_levels_at(caller, caller->namespace_id);
+        if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
+            vxc_lease_detach(caller);
+            vxc_delivery_on_identity_change(caller);
+        }
+    }
+}
+
+const char *vxc_identity_name(const struct vxc_caller *caller)
+{
+    return caller->user != NULL ? caller->user : caller->is_admin ? "(admin)" : "(local)";
+}
+
+void vxc_identity_disconnect(struct vxc_caller *caller)
+{
+    vxc_slot_release(caller);
+    vxc_denied_remove(caller);
+    if (caller->is_listed) {
+        caller->is_listed = false;
+        LIST_REMOVE(caller, of_access);
+    }
+}
+
+void vxc_identity_free(struct vxc_caller *caller)
+{
+    forget_user(caller);
+    vxc_free(caller->certificate);
+}
+
+/* ---- changes ---- */
+
+bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name)
+{
+    const struct vxc_caller_certificate *c = caller->certificate;
+
+    return is_named(name, caller->user) ||
+           (c != NULL && (is_named(name, c->refused_as) || is_named(name, c->key_name) ||
+                          (!caller->has_token && has_name(c->names, name))));
+}
+
+const char *vxc_identity_change(const struct vxc_caller *caller)
+{
+    if (is_refused(caller) != caller->is_refused) {
+        return caller->is_refused ? "the client certificate is no longer revoked; reconnect"
+                                  : "the client certificate was revoked";
+    }
+    if (caller->user != NULL && user_index(caller) != caller->user_index) {
+        return "the authenticated user was modified; reconnect";
+    }
+    if (caller->certificate != NULL && !caller->has_token) {
+        const struct identity now = identity_of_certificate(caller);
+
+        if (now.refusal != caller->refusal ||
+            (now.refusal == NULL && !now.is_admin && !is_named(now.user, caller->user))) {
+            return "the user of the client certificate changed; reconnect";
+        }
+    }
+    return NULL;
+}
+
+bool vxc_identity_change_widens(const struct vxc_gateway *g, const struct vxc_message *m)
+{
+    const bool is_removal = m->kind == VXC_KIND_USER_REMOVE;
+    const struct vxc_slice user = is_removal ? m->user_remove.name : m->user_set.name;
+    struct vxc_user_view view;
+    struct vxc_slice generic, name;
+    struct vxc_list names;
+
+    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_ACCESS || g->options.client_name == NULL) {
+        return false;
+    }
+    generic = vxc_slice_of_string(g->options.client_name);
+    if (vxc_fsm_user(g->options.fsm, user, &view) != 0 ||
+        !vxc_slice_equal(owner_of(g, generic).user, user)) {
+        return false;
+    }
+    if (is_removal) {
+        return true;
+    }
+    for (names = m->user_set.certificates; vxc_list_next_item(&names, &name);) {
+        if (vxc_slice_equal(name, generic)) {
+            return false;
+        }
+    }
+    return (m->user_set.flags & VXC_USER_KEEP_CERTIFICATES) == 0 &&
+           vxc_fsm_user(g->options.fsm, generic, &view) != 0;
+}

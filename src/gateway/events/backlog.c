@@ -1,0 +1,173 @@
+/* Watchers that fall behind. Their events wait in the feed, up to the backlog budget. Above it, the
+ * connections that keep producing events are not read until the watchers catch up, so a burst slows
+ * its writer and disconnects nobody. Other clients and the log are not affected.
+ *
+ * A watcher may throttle producers only for a limited time, and the backlog has a hard limit. A
+ * watcher that is disconnected resumes its session, and gets a replay or a resync.
+ */
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "gateway/internal.h"
+
+enum { LOOK_MS = 100 };
+
+static uint64_t backlog_bytes(const struct vxc_gateway *g)
+{
+    return vxc_feed_stats(g->options.fsm)->bytes;
+}
+
+/* ---- producers ---- */
+
+void vxc_backlog_charge(struct vxc_caller *caller)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
+    const uint64_t bytes = feed->queued_total - g->backlog.queued_total;
+
+    g->backlog.queued_total = feed->queued_total;
+    if (bytes == 0 || feed->bytes <= g->options.budget->backlog || caller->conn == NULL) {
+        return;
+    }
+    if (caller->produced_bytes == 0) {
+        LIST_INSERT_HEAD(&g->backlog.producers, caller, of_producers);
+    }
+    caller->produced_bytes += bytes;
+    vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG,
+                         caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES);
+}
+
+void vxc_backlog_forget(struct vxc_caller *caller)
+{
+    if (caller->produced_bytes > 0) {
+        LIST_REMOVE(caller, of_producers);
+        caller->produced_bytes = 0;
+        vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG, false);
+    }
+}
+
+void vxc_backlog_release(struct vxc_gateway *g)
+{
+    while (!LIST_EMPTY(&g->backlog.producers)) {
+        vxc_backlog_forget(LIST_FIRST(&g->backlog.producers));
+    }
+    g->backlog.looked_ms = 0;
+}
+
+/* ---- watchers ---- */
+
+static uint64_t oldest_sequence(const struct vxc_gateway *g)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (const struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL;
+         c = LIST_NEXT(c, of_subscribers)) {
+        const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
+
+        oldest = sequence < oldest ? sequence : oldest;
+    }
+    return oldest;
+}
+
+/* Why the watcher must be disconnected; NULL when it need not. */
+static const char *judge(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    struct vxc_outbound *o = &caller->outbound;
+
+    if (slowest && backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * g->options.budget->backlog) {
+        return "slow watcher: its unread events exceed the memory limit";
+    }
+    if (!o->awaits_room) {
+        return NULL; /* it waits for this node, not for its reader */
+    }
+    const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
+
+    if (o->taken_bytes != acknowledged) {
+        o->taken_bytes = acknowledged;
+        o->taken_ms = now_ms;
+    }
+    o->slowest_ms += slowest ? now_ms - g->backlog.looked_ms : 0;
+    if (now_ms - o->taken_ms >= VXC_BACKLOG_STALL_MS) {
+        return "slow watcher: it stopped reading its events";
+    }
+    return o->slowest_ms >= VXC_BACKLOG_PATIENCE_MS
+               ? "slow watcher: it reads events more slowly than they are produced"
+               : NULL;
+}
+
+static void judge_all(struct vxc_gateway *g, uint64_t now_ms)
+{
+    const uint64_t oldest = oldest_sequence(g);
+    struct vxc_caller *next;
+
+    for (struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL; c = next) {
+        const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
+        const char *reason = sequence == UINT64_MAX ? NULL : judge(c, sequence == oldest, now_ms);
+
+        next = LIST_NEXT(c, of_subscribers);
+        if (reason != NULL) {
+            vxc_delivery_cut(c, VXC_ELIMIT, reason);
+        }
+    }
+    g->backlog.looked_ms = now_ms;
+}
+
+/* A response cannot overtake events, because caches rely on that order. So a watcher that is far
+ * behind can have its events or its responses, and a resync is the smaller loss. */
+void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    struct vxc_outbound *o = &caller->outbound;
+
+    if (o->replies.size == 0 || caller->lease == NULL) {
+        o->has_new_call = o->has_new_call && caller->head != NULL;
+        o->call.since_ms = 0;
+        return;
+    }
+    const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
+    const uint64_t rate =
+        (acknowledged - o->call.acknowledged_bytes) * 1000 / (now_ms - o->call.sampled_ms);
+
+    o->call.acknowledged_bytes = acknowledged;
+    o->call.sampled_ms = now_ms;
+    if (o->call.since_ms == 0 || vxc_subscriber_oldest(o->subscriber) > o->call.sequence) {
+        o->call.since_ms = o->has_new_call ? now_ms : 0;
+        o->call.sequence = vxc_load_u64(o->replies.data + o->last_group);
+        o->call.rate_max = 0;
+        o->has_new_call = false;
+        return;
+    }
+    if (rate == 0 || !o->awaits_room) { /* a pause of either process is not a slow link */
+        o->call.since_ms = now_ms;
+        return;
+    }
+    o->call.rate_max = vxc_max_u64(o->call.rate_max, rate);
+    if (now_ms - o->call.since_ms >= VXC_BACKLOG_CALL_WAIT_MS &&
+        backlog_bytes(g) * 1000 / o->call.rate_max > VXC_BACKLOG_DRAIN_MS_MAX &&
+        !VXC_PLANTED(calls_wait_for_backlog)) {
+        caller->lease->skips_replay = true;
+        vxc_delivery_cut(caller, VXC_ELIMIT,
+                         "slow watcher: its calls would time out behind its unread events");
+    }
+}
+
+uint64_t vxc_backlog_turn(struct vxc_gateway *g)
+{
+    const uint64_t budget = g->options.budget->backlog;
+
+    g->backlog.queued_total = vxc_feed_stats(g->options.fsm)->queued_total;
+    if (backlog_bytes(g) > budget) {
+        const uint64_t now_ms = vxc_gateway_now_ms(g);
+
+        g->backlog.looked_ms = g->backlog.looked_ms == 0 ? now_ms : g->backlog.looked_ms;
+        if (now_ms - g->backlog.looked_ms >= LOOK_MS ||
+            backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * budget) {
+            judge_all(g, now_ms);
+        }
+    }
+    if (backlog_bytes(g) <= budget) {
+        vxc_backlog_release(g);
+        return UINT64_MAX;
+    }
+    return backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * budget ? 1 : LOOK_MS;
+}

@@ -1,0 +1,544 @@
+/* The members of the cluster: kinds 270–278 and 290.
+ *
+ * What changes them is begun when its turn has come, blocks its connection meanwhile, and is alone:
+ * a second one, from whatever connection, is told EBUSY. Each takes two steps, in the order in
+ * which a failure between them does no harm and asking again goes on:
+ *
+ *   member_add       its row in the member table (no incarnation yet) → the configuration
+ *   member_remove    the configuration → the row says that it never comes back
+ *
+ * The primary that removes itself, or loses its place in between, leaves the second step of a
+ * removal to the next one, which forgets at its beginning whoever is a member no more.
+ *
+ * member_transfer is held until the role changes, or two election timeouts have passed: one for
+ * the target to catch up, and one for its election. A step of site_switchover is one such change.
+ */
+#include "base/check.h"
+#include "base/text/endpoint.h"
+#include "cluster/cluster.h"
+#include "gateway/internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { IDLE_MS = 1000 };
+
+/* ---- who they are ---- */
+
+struct vxc_slice vxc_membership_address(const struct vxc_gateway *g, uint64_t id)
+{
+    struct vxc_member_view view;
+    const char *known = NULL;
+
+    if (id ==
+        g->options.node_id) { /* the cluster knows better once others have reached this node */
+        known = g->options.address_of != NULL ? g->options.address_of(g->options.data, id) : "";
+        return vxc_slice_of_string(known[0] != '\0' ? known : g->options.address);
+    }
+    if (vxc_gateway_has_state(g) && vxc_fsm_member(g->options.fsm, id, &view) == 0 &&
+        view.address.size != 0) {
+        return view.address;
+    }
+    if (g->options.address_of != NULL) {
+        known = g->options.address_of(g->options.data, id);
+    }
+    return known != NULL ? vxc_slice_of_string(known) : vxc_slice(NULL, 0);
+}
+
+static int by_id(const void *a, const void *b)
+{
+    const struct vxc_replica_member *x = a;
+    const struct vxc_replica_member *y = b;
+
+    return (x->id > y->id) - (x->id < y->id);
+}
+
+static bool is_member(const struct vxc_gateway *g, uint64_t id)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t count = vxc_replica_members(g->options.replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int put_member(const struct vxc_gateway *g, const struct vxc_replica_member *member,
+                      uint64_t primary_id, struct vxc_buffer *out)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_MEMBER_INFO);
+    bool heard = member->heard_ms != UINT64_MAX && member->id != g->options.node_id;
+    uint8_t key[8];
+    int rv;
+
+    m.member_info.id = member->id;
+    m.member_info.role = member->id == primary_id ? 2 : member->role == VXC_MEMBER_VOTER ? 1 : 0;
+    m.member_info.address = vxc_membership_address(g, member->id);
+    m.member_info.match_index = member->match_index;
+    m.member_info.silent_ms.present = heard;
+    m.member_info.silent_ms.number = heard ? member->heard_ms : 0;
+    m.member_info.site = vxc_slice_of_string(vxc_site_of(g, member->id));
+    m.member_info.lag_ms = vxc_optional_number(member->lag_ms);
+    vxc_store_be64(key, member->id);
+    rv = vxc_buffer_put_bytes(out, vxc_slice(key, sizeof key));
+    return rv != 0 ? rv : vxc_record_put(&m, out);
+}
+
+void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_message reply = vxc_message_of(VXC_KIND_PAGE_REPLY);
+    struct vxc_replica_status status;
+    uint32_t count = vxc_replica_members(g->options.replica, members);
+    int rv = 0;
+
+    vxc_replica_status(g->options.replica, &status);
+    qsort(members, count, sizeof members[0], by_id);
+    vxc_buffer_clear(&g->scratch);
+    for (uint32_t i = 0; rv == 0 && i < count; i++) {
+        rv = put_member(g, &members[i], status.primary_id, &g->scratch);
+    }
+    if (rv != 0 && flags == 0) {
+        vxc_reply_error(caller, VXC_KIND_MEMBER_LIST, request_id, rv, NULL);
+    }
+    if (rv != 0) {
+        return; /* a client that misses an event still polls */
+    }
+    vxc_topology_subscribe(caller);
+    reply.page_reply.index = vxc_fsm_applied_index(g->options.fsm);
+    reply.page_reply.rows = (struct vxc_list){.count = count, .raw = vxc_buffer_slice(&g->scratch)};
+    vxc_reply_message(caller, request_id, flags, &reply);
+}
+
+/* ---- how they change ---- */
+
+bool vxc_membership_is_change(uint16_t kind)
+{
+    return vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) || kind == VXC_KIND_CHECKPOINT;
+}
+
+/* It was answered, one way or the other; its caller's frames are taken again. */
+static void release(struct vxc_pending *r, int code, uint64_t index)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+
+    vxc_audit_result(r, &(struct vxc_result){.code = code, .index = index});
+    if (g->change == r) {
+        g->change = NULL;
+    }
+    r->state = VXC_PENDING_ANSWERED;
+}
+
+static void fail(struct vxc_pending *r, int code, const char *text)
+{
+    vxc_reply_error(r->caller, r->kind, r->request_id, code, text);
+    release(r, code, 0);
+}
+
+/* The number that keep_id() has kept. */
+static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
+
+    m.number_reply.index = vxc_caller_limit_index(r->caller, index);
+    m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
+    m.number_reply.found = found;
+    vxc_reply_message(r->caller, r->request_id, 0, &m);
+    release(r, 0, index);
+}
+
+static void answer_done(struct vxc_pending *r, uint64_t index)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
+
+    if (r->kind == VXC_KIND_SITE_SWITCHOVER) {
+        answer_number(r, index, true);
+        return;
+    }
+    m.done_reply.index = vxc_caller_limit_index(r->caller, index);
+    vxc_reply_message(r->caller, r->request_id, 0, &m);
+    release(r, 0, index);
+}
+
+/* A step was handed to the replica, or refused by it: true when its result will come. */
+static bool stepped(struct vxc_pending *r, int rv, const struct vxc_error *err)
+{
+    if (rv != 0) {
+        fail(r, rv, err != NULL && err->text[0] != '\0' ? err->text : NULL);
+        return false;
+    }
+    vxc_pending_proposed(r);
+    return true;
+}
+
+/* What a later step needs: the id. */
+static bool keep_id(struct vxc_pending *r, uint64_t id)
+{
+    uint8_t bytes[8];
+
+    vxc_store_u64(bytes, id);
+    if (vxc_pending_keep(r, vxc_slice(bytes, sizeof bytes)) != 0) {
+        fail(r, VXC_ENOMEM, NULL);
+        return false;
+    }
+    return true;
+}
+
+/* An id that no member ever had, or the one that an earlier attempt noted for this address. */
+struct choice {
+    const struct vxc_gateway *gateway;
+    struct vxc_slice address;
+    uint64_t highest;
+    uint64_t noted;
+};
+
+static void choose(void *data, const struct vxc_member_view *view)
+{
+    struct choice *c = data;
+
+    c->highest = view->id > c->highest ? view->id : c->highest;
+    if (!view->gone && view->incarnation == 0 && vxc_slice_equal(view->address, c->address) &&
+        !is_member(c->gateway, view->id)) {
+        c->noted = view->id;
+    }
+}
+
+static uint64_t free_id(const struct vxc_gateway *g, struct vxc_slice address)
+{
+    struct choice c = {.gateway = g, .address = address};
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t count = vxc_replica_members(g->options.replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        c.highest = members[i].id > c.highest ? members[i].id : c.highest;
+    }
+    vxc_fsm_each_member(g->options.fsm, choose, &c);
+    return c.noted != 0 ? c.noted : c.highest + 1;
+}
+
+static bool is_address(struct vxc_slice address)
+{
+    const uint8_t *colon = address.size == 0 ? NULL : memrchr(address.data, ':', address.size);
+
+    return address.size < VXC_ADDRESS_TEXT_MAX && colon != NULL && colon != address.data &&
+           colon != address.data + address.size - 1 &&
+           memchr(address.data, '\0', address.size) == NULL;
+}
+
+/* Whether a new member can be at this address, given those of the others. */
+static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
+                         struct vxc_error *err)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_replica_members(g->options.replica, members);
+    char wanted[VXC_ADDRESS_TEXT_MAX];
+    char known[VXC_ADDRESS_TEXT_MAX];
+    int rv = 0;
+
+    vxc_address_copy(wanted, address);
+    for (uint32_t i = 0; rv == 0 && i < count; i++) {
+        const uint64_t id = members[i].id;
+
+        vxc_address_copy(known, vxc_membership_address(g, id));
+        if (known[0] != '\0' && vxc_address_is_same(wanted, known)) {
+            rv = vxc_error_set(err, VXC_EEXISTS,
+                               "member %" PRIu64 " already has this address: use another address, "
+                               "or remove that member first (vxc member remove %" PRIu64 ")",
+                               id, id);
+        } else if (members[i].role == VXC_MEMBER_VOTER) {
+            rv = vxc_address_check_network(wanted, id, known, err);
+        }
+    }
+    return rv;
+}
+
+static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *add)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_command set = {.op = VXC_OP_MEMBER_SET, .name = add->address};
+    struct vxc_member_view view;
+    struct vxc_error err = {0};
+
+    if (g->options.peers_refusal != NULL) {
+        fail(r, VXC_EUNSUPPORTED, g->options.peers_refusal);
+        return;
+    }
+    if (!is_address(add->address)) {
+        fail(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
+        return;
+    }
+    set.a = (int64_t)(add->id != 0 ? add->id : free_id(g, add->address));
+    if (is_member(g, (uint64_t)set.a)) {
+        fail(r, VXC_EEXISTS, "a member with this id already exists");
+        return;
+    }
+    if (vxc_fsm_member(g->options.fsm, (uint64_t)set.a, &view) == 0 && view.gone) {
+        fail(r, VXC_EEXISTS, "this id belonged to a removed member and cannot be reused");
+        return;
+    }
+    if (check_address(g, add->address, &err) != 0) {
+        fail(r, err.code, err.text);
+        return;
+    }
+    vxc_audit_name_member(r, (uint64_t)set.a);
+    if (keep_id(r, (uint64_t)set.a)) {
+        (void)stepped(r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
+    }
+}
+
+static int propose_forget(struct vxc_gateway *g, uint64_t id, struct vxc_proposal *proposal)
+{
+    struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = (int64_t)id};
+
+    return vxc_replica_propose(g->options.replica, &forget, proposal);
+}
+
+static void begin_remove(struct vxc_pending *r, uint64_t id)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_member_view view;
+    struct vxc_error err = {0};
+
+    if (!keep_id(r, id)) {
+        return;
+    }
+    if (!is_member(g, id) && vxc_fsm_member(g->options.fsm, id, &view) == 0 && !view.gone) {
+        r->stage = 1; /* an earlier attempt came so far */
+        (void)stepped(r, propose_forget(g, id, &r->proposal), NULL);
+        return;
+    }
+    (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
+}
+
+/* It needs the state format with the topology record, without which discovery would undo it. */
+static void begin_demote(struct vxc_pending *r, uint64_t id)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_error err = {0};
+
+    if (keep_id(r, id)) {
+        (void)stepped(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
+    }
+}
+
+static void await_transfer(struct vxc_pending *r)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+
+    r->state = VXC_PENDING_HELD;
+    g->change_due_ms = vxc_gateway_now_ms(g) + 2 * (uint64_t)g->options.election_timeout_ms;
+}
+
+static void begin_transfer(struct vxc_pending *r, uint64_t id)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_error err = {0};
+    int rv;
+
+    if (!keep_id(r, id)) {
+        return;
+    }
+    rv = vxc_replica_transfer(g->options.replica, id, &err);
+    if (rv != 0) {
+        (void)stepped(r, rv, &err);
+        return;
+    }
+    await_transfer(r);
+}
+
+static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
+{
+    char site[VXC_SITE_TEXT_SIZE];
+    struct vxc_switchover_step step;
+    struct vxc_error err = {0};
+    int rv;
+
+    vxc_site_copy(site, name); /* it is in the payload that keep_id() replaces */
+    if (!keep_id(r, 0)) {
+        return;
+    }
+    rv = vxc_site_switchover(r, vxc_slice_of_string(site), &step, &err);
+    if (rv != 0) {
+        (void)stepped(r, rv, &err);
+        return;
+    }
+    vxc_store_u64(r->payload, step.remaining);
+    vxc_audit_name_member(r, step.member);
+    if (step.kind == VXC_SWITCHOVER_DONE) {
+        answer_number(r, vxc_gateway_applied_index(r->caller->gateway), false);
+    } else if (step.kind == VXC_SWITCHOVER_TRANSFER) {
+        await_transfer(r);
+    } else {
+        vxc_pending_proposed(r);
+    }
+}
+
+void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_error err = {0};
+    const char *text;
+    int rv = vxc_audit_request(r, m);
+
+    if (rv == 0 && m->kind == VXC_KIND_SITE_FAILOVER) { /* needs no primary */
+        rv = vxc_site_failover(r, &m->site_failover, &err);
+        if (rv != 0) {
+            fail(r, rv, err.text);
+        }
+        return;
+    }
+    rv = rv != 0 ? rv : vxc_gateway_serves(g);
+    text = rv == 0 ? vxc_route_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
+    if (rv != 0 || text != NULL) {
+        fail(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
+        return;
+    }
+    if (m->kind == VXC_KIND_CHECKPOINT) {
+        (void)stepped(r, vxc_replica_checkpoint(g->options.replica, &r->proposal), NULL);
+        return;
+    }
+    if (g->change != NULL) {
+        fail(r, VXC_EBUSY, "another membership change is in progress");
+        return;
+    }
+    g->change = r;
+    switch (m->kind) {
+    case VXC_KIND_MEMBER_ADD:
+        begin_add(r, &m->member_add);
+        break;
+    case VXC_KIND_MEMBER_PROMOTE:
+        if (keep_id(r, m->member_promote.id)) {
+            (void)stepped(
+                r,
+                vxc_replica_promote(g->options.replica, m->member_promote.id, &r->proposal, &err),
+                &err);
+        }
+        break;
+    case VXC_KIND_MEMBER_DEMOTE:
+        begin_demote(r, m->member_demote.id);
+        break;
+    case VXC_KIND_MEMBER_REMOVE:
+        begin_remove(r, m->member_remove.id);
+        break;
+    case VXC_KIND_SITE_SWITCHOVER:
+        begin_switchover(r, m->site_switchover.site);
+        break;
+    case VXC_KIND_MEMBER_TRANSFER:
+        begin_transfer(r, m->member_transfer.id);
+        break;
+    default:
+        fail(r, VXC_EKIND, NULL);
+        break;
+    }
+}
+
+/* The row is there: now the configuration. */
+static bool added(struct vxc_pending *r, const struct vxc_result *result)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_error err = {0};
+
+    if (r->stage == 1) {
+        answer_number(r, result->index, true);
+        return false;
+    }
+    r->stage = 1;
+    return stepped(
+        r,
+        vxc_replica_add_standby(g->options.replica, vxc_load_u64(r->payload), &r->proposal, &err),
+        &err);
+}
+
+/* It is out of the configuration: now it never comes back. */
+static bool removed(struct vxc_pending *r, const struct vxc_result *result)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    int rv = VXC_ENOTPRIMARY;
+
+    if (r->stage == 0 && vxc_gateway_has_replica(g)) {
+        r->stage = 1;
+        rv = propose_forget(g, vxc_load_u64(r->payload), &r->proposal);
+    }
+    if (rv == VXC_ENOTPRIMARY) { /* all done, or the next primary does the rest */
+        answer_done(r, result->index);
+        return false;
+    }
+    return stepped(r, rv, NULL);
+}
+
+bool vxc_membership_result(struct vxc_pending *r, const struct vxc_result *result)
+{
+    if (result->code != 0) {
+        fail(r, result->code, result->text);
+        return false;
+    }
+    switch (r->kind) {
+    case VXC_KIND_MEMBER_ADD:
+        return added(r, result);
+    case VXC_KIND_MEMBER_REMOVE:
+        return removed(r, result);
+    default:
+        answer_done(r, result->index);
+        return false;
+    }
+}
+
+/* ---- a new primary, a transfer ---- */
+
+static void forget_removed(void *data, const struct vxc_member_view *view)
+{
+    struct vxc_gateway *g = data;
+
+    if (!view->gone && view->incarnation != 0 && !is_member(g, view->id)) {
+        (void)propose_forget(g, view->id, NULL); /* refused: the next primary does it */
+    }
+}
+
+void vxc_membership_lead(struct vxc_gateway *g)
+{
+    vxc_fsm_each_member(g->options.fsm, forget_removed, g);
+}
+
+/* The transfer that is held, if there is one, has come to its end. */
+static void end_transfer(struct vxc_gateway *g, int code)
+{
+    struct vxc_pending *r = g->change;
+
+    if (code == 0) {
+        answer_done(r, vxc_gateway_applied_index(g));
+    } else {
+        fail(r, code,
+             "the transfer of the primary role timed out; this node remains the primary; check "
+             "the target: it cannot take over while it is behind or its disk is full or slow");
+    }
+    vxc_caller_drain(r->caller);
+}
+
+static bool is_transferring(const struct vxc_gateway *g)
+{
+    return g->change != NULL && g->change->state == VXC_PENDING_HELD;
+}
+
+void vxc_membership_on_role(struct vxc_gateway *g)
+{
+    if (is_transferring(g) && vxc_gateway_serves(g) != 0) {
+        end_transfer(g, 0);
+    }
+}
+
+uint64_t vxc_membership_turn(struct vxc_gateway *g, uint64_t now_ms)
+{
+    if (!is_transferring(g)) {
+        return IDLE_MS;
+    }
+    if (now_ms < g->change_due_ms) {
+        return g->change_due_ms - now_ms;
+    }
+    end_transfer(g, VXC_ETIMEOUT);
+    return IDLE_MS;
+}

@@ -1,0 +1,441 @@
+/* Requests that only look: what they need before they may be answered, and the answer. */
+#include "base/check.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/expiry/expiry.h"
+#include "gateway/internal.h"
+
+/* A read below this fraction of a turn's work is not counted: socket read sizes limit those. */
+enum { CHEAP_READS_PER_TURN = 1024 };
+
+/* True for reads that say nothing about the replicated state, or that may say what is past: any
+ * node answers them at once. */
+static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
+{
+    return vxc_message_has(kind, VXC_TRAIT_LOCAL) ||
+           ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
+}
+
+/* A pong renews the lease in the client, so a deposed primary must not send one. Clients before
+ * 0.3.0 count the member list and snapshot reads too. */
+static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
+{
+    if (vxc_caller_session(caller) != 0 && kind != VXC_KIND_STATUS &&
+        (flags & VXC_FRAME_STALE) == 0 && !VXC_PLANTED(lease_pong_without_quorum)) {
+        return true;
+    }
+    return !is_answered_anywhere(kind, flags);
+}
+
+/* ---- the cost of reads ---- */
+
+struct cost {
+    uint64_t work, stalled_us;
+};
+
+static struct cost cost_so_far(const struct vxc_gateway *g)
+{
+    return vxc_gateway_has_state(g)
+               ? (struct cost){vxc_fsm_work(g->options.fsm), vxc_fsm_stalled_us(g->options.fsm)}
+               : (struct cost){0};
+}
+
+static void charge(struct vxc_caller *caller, struct cost before)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint64_t work = vxc_gateway_has_state(g) ? vxc_fsm_work(g->options.fsm) - before.work : 0;
+
+    if (work > g->options.read_work / CHEAP_READS_PER_TURN) {
+        const uint64_t stalled_us = vxc_fsm_stalled_us(g->options.fsm) - before.stalled_us;
+
+        g->rounds.work += work - stalled_us * VXC_WORK_PER_STALLED_US;
+        vxc_cold_charge(caller, VXC_PLANTED(cold_reads_are_free) ? 0 : stalled_us);
+    }
+}
+
+/* ---- reads that may be too long for one turn ---- */
+
+static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
+                     struct vxc_command *query)
+{
+    const char *ignored;
+
+    if (vxc_route(m, &caller->gateway->scratch, query, &ignored) != 0) {
+        return false;
+    }
+    if (m->kind >= VXC_KIND_ERROR_REPLY) { /* legacy objects are in the default namespace */
+        query->namespace_id = vxc_caller_namespace(caller);
+    }
+    return true;
+}
+
+/* Whether it may have to wait for the events of expired entries. */
+static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
+{
+    return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
+           vxc_replica_advances(g->options.replica) &&
+           vxc_fsm_next_deadline_ms(g->options.fsm) <= vxc_replica_overdue_ms(g->options.replica) &&
+           !VXC_PLANTED(late_entry_is_read);
+}
+
+/* Whether it may have to pass any number of rows that it does not return, or to wait. */
+static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
+{
+    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE || vxc_fsm_scan_may_wait(g->options.fsm, op) ||
+           vxc_fsm_query_may_await_count(g->options.fsm, op) || may_be_late(g, op);
+}
+
+/* The legacy protocol returns a multimap without paging. */
+static bool is_unpaged(uint16_t kind, uint16_t op)
+{
+    return kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
+}
+
+static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
+{
+    const uint16_t op = vxc_message_op(kind);
+
+    return vxc_gateway_has_replica(g) && (is_unpaged(kind, op) || is_unbounded(g, op));
+}
+
+enum readiness { READY, NEXT_TURN, NEXT_ENTRY };
+
+/* Does a part of a long read's work in advance. READY if the rest fits one turn. */
+static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint16_t op = vxc_message_op(kind);
+    VXC_UNINITIALIZED struct vxc_command query;
+    VXC_UNINITIALIZED struct vxc_message m;
+
+    if (vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
+        return READY;
+    }
+    const struct cost before = cost_so_far(g);
+    struct vxc_fsm *fsm = g->options.fsm;
+    enum readiness readiness = READY;
+
+    if (may_be_late(g, op) &&
+        vxc_fsm_query_is_late(fsm, &query, vxc_replica_overdue_ms(g->options.replica))) {
+        readiness = NEXT_ENTRY;
+    } else if (vxc_fsm_query_awaits_count(fsm, &query) ||
+               (vxc_fsm_scan_may_wait(fsm, op) && vxc_fsm_scan_must_wait(fsm, &query)) ||
+               (op == VXC_OP_MULTIMAP_CONTAINS_VALUE && vxc_fsm_search_must_wait(fsm, &query)) ||
+               (is_unpaged(kind, op) && !vxc_fsm_prefetch(fsm, &query, &caller->cold.read))) {
+        readiness = NEXT_TURN;
+    }
+    charge(caller, before);
+    return readiness;
+}
+
+/* A read behind a proposed write cannot yield if another write follows. So either it is made short,
+ * or that write waits for it. */
+static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint16_t op = vxc_message_op(m->kind);
+    const bool is_scan = vxc_op_does(op, VXC_EFFECT_SCAN);
+    VXC_UNINITIALIZED struct vxc_command query;
+    struct vxc_prefetch progress = {0};
+
+    if (is_unbounded(g, op) || vxc_cold_turn_is_full(&g->cold) ||
+        (is_scan && vxc_fsm_is_cold(g->options.fsm))) {
+        caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
+    } else if (is_scan) {
+        caller->scans++;
+    } else if (vxc_op_is_on_data(op) && !vxc_fsm_skip_prefetch(g->options.fsm) &&
+               query_of(caller, m, &query)) {
+        (void)vxc_cold_prefetch(caller, &query, &progress); /* one item takes one step */
+    }
+}
+
+/* ---- responses ---- */
+
+bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
+
+    /* The list of connections costs in proportion to their number, so it shares a turn's work. */
+    if (is_answered_anywhere(kind, 0) &&
+        (kind != VXC_KIND_CONNECTION_LIST || VXC_PLANTED(connection_list_is_free))) {
+        return true;
+    }
+    if (vxc_gateway_has_state(g) && !vxc_fsm_can_read(g->options.fsm, is_data)) {
+        return false;
+    }
+    /* A read with a write behind it cannot yield: it shows the state before that write. */
+    if (caller->proposed > 0) {
+        return true;
+    }
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_COLD) || vxc_cold_turn_is_full(&g->cold)) {
+        vxc_cold_yield(caller);
+        return false;
+    }
+    enum readiness readiness = NEXT_TURN;
+
+    if (g->rounds.work < g->options.read_work) {
+        readiness = may_be_long(g, kind) ? prepare(caller, kind, payload) : READY;
+    }
+    if (readiness == NEXT_ENTRY) {
+        vxc_rounds_await_entry(g);
+    }
+    g->rounds.yielded |= readiness == NEXT_TURN;
+    return readiness == READY;
+}
+
+static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+{
+    struct vxc_gateway *g = caller->gateway;
+    VXC_UNINITIALIZED struct vxc_pending asked; /* what the reply to a read needs of it is set */
+    VXC_UNINITIALIZED struct vxc_command query;
+    VXC_UNINITIALIZED struct vxc_result result;
+    const char *text = NULL;
+    int rv;
+
+    if (m->kind == VXC_KIND_PING) {
+        struct vxc_message pong = vxc_message_of(VXC_KIND_PONG);
+        vxc_reply_message(caller, request_id, VXC_FRAME_PONG, &pong);
+        return;
+    }
+    if (!vxc_gateway_has_replica(g) && m->kind != VXC_KIND_STATUS) {
+        vxc_reply_error(caller, m->kind, request_id, VXC_EBUSY, NULL);
+        return;
+    }
+    (void)vxc_caller_namespace(caller);
+    if (m->kind < VXC_KIND_ERROR_REPLY) {
+        vxc_legacy_read(caller, request_id, m);
+        return;
+    }
+    if (!vxc_op_is_on_data(vxc_message_op(m->kind)) && vxc_reply_local(caller, request_id, m)) {
+        return;
+    }
+    rv = vxc_route(m, &g->scratch, &query, &text);
+    if (rv != 0) {
+        vxc_reply_error(caller, m->kind, request_id, rv, text);
+        return;
+    }
+    query.namespace_id = caller->namespace_id;
+    query.session = vxc_caller_session(caller);
+    vxc_fsm_query(g->options.fsm, &query, &result);
+    if (vxc_op_info(query.op)->audit != VXC_AUDIT_NO) {
+        vxc_audit_read(caller, m, 0, result.code);
+    }
+    asked.kind = m->kind;
+    asked.request_id = request_id;
+    asked.stage =
+        query.op == VXC_OP_MAP_SCAN || query.op == VXC_OP_MULTIMAP_SCAN ? (uint8_t)query.a : 0;
+    vxc_reply_result(caller, &asked, &result);
+}
+
+static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+{
+    const struct cost before = cost_so_far(caller->gateway);
+
+    answer(caller, request_id, m);
+    charge(caller, before);
+}
+
+int vxc_read_refusal(const struct vxc_pending *r)
+{
+    const struct vxc_gateway *g = r->caller->gateway;
+    const uint64_t index = vxc_gateway_applied_index(g);
+
+    if (r->round > g->rounds.confirmed) {
+        return g->rounds.refusal;
+    }
+    if (r->state == VXC_PENDING_WAITING && vxc_caller_limit_index(r->caller, index) < index) {
+        return VXC_ENOTPRIMARY;
+    }
+    return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_serves(g);
+}
+
+void vxc_read_answer(struct vxc_pending *r)
+{
+    struct vxc_message m;
+
+    /* it was decoded once before it was kept */
+    vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
+    read_now(r->caller, r->request_id, &m);
+}
+
+void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+{
+    struct vxc_fsm *fsm = caller->gateway->options.fsm;
+    const uint16_t op = vxc_message_op(kind);
+
+    if (vxc_gateway_has_state(caller->gateway) && vxc_op_does(op, VXC_EFFECT_GET) &&
+        vxc_op_is_on_data(op)) {
+        struct vxc_reader reader = vxc_reader(payload);
+        struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
+
+        query.name = vxc_reader_bytes(&reader); /* all begin with name and key; a counter's ends */
+        query.key = vxc_reader_bytes(&reader);
+        vxc_fsm_expect(fsm, &query);
+    }
+}
+
+/* A stale read that exceeds the connection's limit becomes a linearizable one. */
+static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame *frame)
+{
+    const struct vxc_replica *replica = caller->gateway->options.replica;
+
+    if (caller->max_staleness_ms == 0 || VXC_PLANTED(sites_staleness_ignored) ||
+        (vxc_gateway_has_replica(caller->gateway) &&
+         vxc_replica_lag_ms(replica) <= caller->max_staleness_ms)) {
+        return frame->flags;
+    }
+    return frame->flags & (uint8_t)~VXC_FRAME_STALE;
+}
+
+bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
+                      const struct vxc_message *m)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_pending *r;
+    uint64_t round = 0;
+    uint8_t flags;
+    int rv;
+
+    if (!vxc_message_is_read(m->kind)) {
+        return false;
+    }
+    flags = flags_of(caller, frame);
+    rv = needs_round(caller, m->kind, flags)
+             ? vxc_rounds_ask(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0, &round)
+             : 0;
+    if (caller->head == NULL && rv != 0) {
+        vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
+        return true;
+    }
+    if (caller->head == NULL && round == 0 && vxc_read_may_look(caller, m->kind, frame->payload)) {
+        read_now(caller, frame->request_id, m);
+        return true;
+    }
+    r = vxc_pending_add_waiting(caller, frame, m->kind);
+    if (r == NULL) {
+        return true; /* the connection is cut */
+    }
+    r->flags = flags;
+    r->round = round;
+    if (caller->proposed > 0 && vxc_gateway_has_replica(g)) {
+        prepare_between_writes(caller, m);
+    }
+    if (rv != 0) {
+        vxc_pending_refuse(r, rv, NULL);
+    }
+    if (caller->head == r) {
+        if (round == 0) { /* it waits for a later turn: a queue behind it would only take memory */
+            vxc_caller_block(caller);
+        }
+        vxc_caller_drain(caller);
+    }
+    return true;
+}
+
+/* ---- rounds ---- */
+
+int vxc_rounds_ask(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
+{
+    int rv;
+
+    if (!vxc_gateway_has_replica(g)) {
+        return VXC_EBUSY;
+    }
+    rv = vxc_replica_read(g->options.replica, spacing_ms, round);
+    if (rv == 0 && *round != 0) {
+        *round += g->rounds.base;
+        g->rounds.asked = *round;
+    }
+    return rv;
+}
+
+void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame, uint64_t idle_ms)
+{
+    const uint64_t timeout_ms = caller->lease->timeout_ms;
+    uint64_t round;
+
+    /* Responses keep their order, so a delayed pong would delay this request. */
+    if (caller->round_spacing_ms != 0 && caller->head != NULL) {
+        (void)vxc_rounds_ask(caller->gateway, 0, &round); /* or the ping is refused too */
+    }
+    caller->round_spacing_ms = 0;
+    /* A client that pings again as soon as it has the pong is measuring the round trip. */
+    if (frame->kind == VXC_KIND_PING && caller->head == NULL &&
+        idle_ms >= 2 * (uint64_t)VXC_PING_ROUND_SPACING_MS) {
+        caller->round_spacing_ms = (uint8_t)vxc_min_u64(VXC_PING_ROUND_SPACING_MS,
+                                                        timeout_ms / VXC_PING_ROUNDS_PER_LEASE_MIN);
+    }
+}
+
+/* Resumes the waiting connections in order. Those that must wait again keep that order, except that
+ * the one that has used up the turn's work goes last. */
+static void run_waiting(struct vxc_gateway *g)
+{
+    struct vxc_caller *c, *heavy = NULL;
+    size_t count = 0;
+
+    for (c = TAILQ_FIRST(&g->rounds.callers); c != NULL; c = TAILQ_NEXT(c, of_waiting)) {
+        count++;
+    }
+    while (count-- > 0 && (c = TAILQ_FIRST(&g->rounds.callers)) != NULL) {
+        heavy = g->rounds.work < g->options.read_work ? c : heavy;
+        vxc_caller_resume(c);
+    }
+    if (heavy != NULL && heavy->awaits_round && !VXC_PLANTED(heavy_reader_stays_first)) {
+        TAILQ_REMOVE(&g->rounds.callers, heavy, of_waiting);
+        TAILQ_INSERT_TAIL(&g->rounds.callers, heavy, of_waiting);
+    }
+}
+
+void vxc_rounds_await_entry(struct vxc_gateway *g)
+{
+    if (g->rounds.held_index == 0) {
+        g->rounds.held_index = vxc_gateway_applied_index(g) + 1;
+    }
+}
+
+void vxc_rounds_end_turn(struct vxc_gateway *g)
+{
+    g->rounds.work = 0;
+    if (g->rounds.held_index != 0 &&
+        (!vxc_gateway_has_replica(g) || !vxc_replica_advances(g->options.replica) ||
+         vxc_gateway_applied_index(g) >= g->rounds.held_index)) {
+        g->rounds.held_index = 0;
+        g->rounds.yielded = true;
+    }
+    for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
+        uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
+
+        if (*held_size != 0 && !vxc_write_must_wait(g, write_class, *held_size - 1)) {
+            *held_size = 0;
+            g->rounds.yielded = true;
+        }
+    }
+    if (g->rounds.yielded) {
+        g->rounds.yielded = false;
+        run_waiting(g);
+        g->rounds.work = 0; /* reads that arrive in the next turn have a limit of their own */
+    }
+}
+
+void vxc_rounds_refuse(struct vxc_gateway *g, uint64_t round, int code)
+{
+    g->rounds.refused = round > g->rounds.refused ? round : g->rounds.refused;
+    g->rounds.refusal = code;
+    run_waiting(g);
+}
+
+void vxc_gateway_on_reads(void *data, uint64_t round, int code)
+{
+    struct vxc_gateway *g = data;
+
+    vxc_user_changes_review(g);
+    round += round != 0 ? g->rounds.base : 0;
+    if (code != 0) {
+        vxc_rounds_refuse(g, round, code);
+        return;
+    }
+    g->rounds.confirmed = round > g->rounds.confirmed ? round : g->rounds.confirmed;
+    run_waiting(g);
+}

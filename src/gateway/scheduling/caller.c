@@ -1,0 +1,754 @@
+/* The caller: the FIFO of one connection's requests, and how much of it there may be.
+ *
+ * A request is answered when it is at the front and waits for nothing else. What it waits for has
+ * three forms: its result from the log, its round (reads), or nothing but its turn. A request that
+ * decides what later ones mean, or that takes several steps, is begun when it is at the front, and
+ * no frames are taken meanwhile.
+ *
+ * Results come in the order of the log, and a read in front of a write may still wait for its round
+ * then. So a read looks at the state before the write behind it is applied, and its reply is kept
+ * until the round is confirmed; so is the result of the write. Where no write follows, or no round
+ * is needed, nothing is kept: the read looks when it is answered.
+ *
+ * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before
+ * any later entry is applied.
+ *
+ * Reads in front of a proposed write cannot yield to the work limit. A write is therefore left in
+ * the connection's input, unproposed, if the reads in front of it could exceed that limit.
+ */
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "fsm/expiry/reclaim.h"
+#include "gateway/internal.h"
+
+#include <stddef.h>
+#include <string.h>
+
+/* ---- flow control ---- */
+
+/* Once a quarter of the node's budget is in use, the connections with requests in flight share half
+ * of it equally, and each may have one request. So clients that pipeline cannot use up the budget,
+ * and pings and status requests are still read. */
+static bool is_crowded(const struct vxc_caller *caller)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    const uint64_t budget = g->options.budget->inflight;
+
+    return g->stats.inflight_bytes - g->deferred_bytes > budget / 4 && caller->requests > 0 &&
+           caller->bytes * g->busy_callers > budget / 2;
+}
+
+static bool is_over(const struct vxc_caller *caller)
+{
+    return caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
+           caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX || is_crowded(caller);
+}
+
+void vxc_caller_update_pause(struct vxc_caller *caller)
+{
+    if (caller->conn == NULL) {
+        return;
+    }
+    /* Hysteresis: a connection that has reached a limit stays paused down to half of it. */
+    if (is_over(caller)) {
+        caller->pause_reasons |= VXC_PAUSE_IN_FLIGHT;
+    } else if (caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
+               caller->bytes <= VXC_CONN_INFLIGHT_BYTES_MAX / 2) {
+        caller->pause_reasons &= ~(unsigned)VXC_PAUSE_IN_FLIGHT;
+    }
+    if (caller->pause_reasons != 0) {
+        vxc_conn_pause(caller->conn);
+    } else {
+        vxc_conn_resume(caller->conn);
+    }
+}
+
+void vxc_caller_set_pause(struct vxc_caller *caller, enum vxc_pause_reason reason, bool is_set)
+{
+    caller->pause_reasons =
+        is_set ? caller->pause_reasons | reason : caller->pause_reasons & ~(unsigned)reason;
+    vxc_caller_update_pause(caller);
+}
+
+void vxc_caller_block(struct vxc_caller *caller)
+{
+    vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED, true);
+}
+
+/* ---- requests ---- */
+
+struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_frame *frame)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_pending *r = g->free_requests;
+
+    if (r != NULL) {
+        g->free_requests = r->next;
+    } else {
+        r = vxc_malloc(sizeof *r);
+        if (r == NULL) {
+            vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+            return NULL;
+        }
+    }
+    memset(r, 0, offsetof(struct vxc_pending, small));
+    r->caller = caller;
+    r->request_id = frame->request_id;
+    r->kind = frame->kind;
+    r->flags = frame->flags;
+    r->sequence = frame->sequence;
+    r->arrived_us = vxc_gateway_turn_us(g);
+    r->cost = frame->size + (uint32_t)sizeof *r; /* a ping, too, takes memory */
+    if (caller->tail != NULL) {
+        caller->tail->next = r;
+    } else {
+        caller->head = r;
+    }
+    caller->tail = r;
+    g->busy_callers += caller->requests == 0;
+    caller->requests++;
+    caller->bytes += r->cost;
+    g->stats.inflight_requests++;
+    g->stats.inflight_bytes += r->cost;
+    if (is_over(caller)) {
+        vxc_caller_update_pause(caller);
+    }
+    return r;
+}
+
+struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
+                                            const struct vxc_frame *frame, uint16_t kind)
+{
+    struct vxc_pending *r = vxc_pending_add(caller, frame);
+
+    if (r == NULL) {
+        return NULL;
+    }
+    r->kind = kind;
+    if (vxc_pending_keep(r, frame->payload) != 0) {
+        vxc_pending_refuse(r, VXC_ENOMEM, NULL);
+    }
+    return r;
+}
+
+static void forget_payload(struct vxc_pending *r)
+{
+    if (r->payload != r->small) {
+        vxc_free(r->payload);
+    }
+    r->payload = NULL;
+}
+
+/* Back to the pool; the request is out of its FIFO already. */
+static void recycle(struct vxc_pending *r)
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_gateway *g = caller->gateway;
+
+    if (g->change == r) {
+        g->change = NULL;
+    }
+    if (g->failover == r) {
+        g->failover = NULL;
+    }
+    vxc_slow_judge(r);
+    caller->requests--;
+    g->busy_callers -= caller->requests == 0;
+    caller->bytes -= r->cost;
+    g->stats.inflight_requests--;
+    g->stats.inflight_bytes -= r->cost;
+    forget_payload(r);
+    if (r->audit != NULL) {
+        vxc_audit_abandon(r);
+    }
+    r->next = g->free_requests;
+    g->free_requests = r;
+}
+
+static void pop_head(struct vxc_caller *caller)
+{
+    struct vxc_pending *r = caller->head;
+
+    caller->head = r->next;
+    if (caller->head == NULL) {
+        caller->tail = NULL;
+    }
+    recycle(r);
+}
+
+/* From anywhere behind the head. */
+static void take_out(struct vxc_pending *r)
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_pending *before = caller->head;
+
+    while (before->next != r) {
+        before = before->next;
+    }
+    before->next = r->next;
+    if (caller->tail == r) {
+        caller->tail = before;
+    }
+    recycle(r);
+}
+
+int vxc_pending_keep(struct vxc_pending *r, struct vxc_slice bytes)
+{
+    uint8_t *copy = bytes.size <= sizeof r->small ? r->small : vxc_malloc(bytes.size);
+
+    if (copy == NULL) {
+        return VXC_ENOMEM;
+    }
+    if (bytes.size > 0) {
+        memcpy(copy, bytes.data, bytes.size);
+    }
+    forget_payload(r);
+    r->payload = copy;
+    r->payload_size = (uint32_t)bytes.size;
+    return 0;
+}
+
+static void stop_deferring(struct vxc_caller *caller)
+{
+    caller->gateway->deferred_bytes -= caller->deferred;
+    caller->deferred = 0;
+}
+
+/* What is left waits until the client has taken earlier replies. That is for reads with no write
+ * behind them: a read shows the state before the writes that follow it. */
+static bool defer(struct vxc_caller *caller)
+{
+    struct vxc_gateway *g = caller->gateway;
+
+    if (caller->proposed > 0) {
+        return false;
+    }
+    if (g->deferred_bytes + caller->bytes > g->options.budget->deferred) {
+        return false;
+    }
+    caller->deferred = caller->bytes;
+    g->deferred_bytes += caller->deferred;
+    return true;
+}
+
+/* ---- what comes before its turn ---- */
+
+/* The reply is kept with its request, in the place of the payload, and counts as it did. */
+static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
+{
+    struct vxc_caller *caller = r->caller;
+
+    caller->early = NULL;
+    forget_payload(r);
+    r->payload = reply->data;
+    r->payload_size = (uint32_t)reply->size;
+    r->cost += r->payload_size;
+    caller->bytes += r->payload_size;
+    caller->gateway->stats.inflight_bytes += r->payload_size;
+    r->state = VXC_PENDING_READY;
+}
+
+static void await(struct vxc_caller *caller)
+{
+    if (!caller->awaits_round) {
+        TAILQ_INSERT_TAIL(&caller->gateway->rounds.callers, caller, of_waiting);
+        caller->awaits_round = true;
+    }
+}
+
+/* Reads from here on up to the next write in the log's hands look at the state now, for that write
+ * changes it: it may be applied before their round is confirmed. False: some could not. */
+static bool look_early(struct vxc_pending *r)
+{
+    for (; r != NULL && r->state != VXC_PENDING_PROPOSED; r = r->next) {
+        if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
+            struct vxc_buffer reply = {0};
+
+            if (r->caller->is_outdated) {
+                return false;
+            }
+            if (!vxc_read_may_look(r->caller, r->kind, vxc_slice(r->payload, r->payload_size))) {
+                await(r->caller);
+                return false;
+            }
+            if (r->caller->bytes > VXC_CONN_INFLIGHT_BYTES_MAX + VXC_CONN_OUTBOUND_BYTES_MAX) {
+                vxc_delivery_cut(r->caller, VXC_ELIMIT, "slow reader: too many unread replies");
+                return false;
+            }
+            r->caller->early = &reply;
+            vxc_read_answer(r);
+            keep_reply(r, &reply);
+        }
+    }
+    return true;
+}
+
+bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
+                         uint64_t size)
+{
+    return vxc_gateway_has_replica(g) &&
+           (vxc_replica_prepares_successor(g->options.replica) ||
+            vxc_replica_write_must_wait(g->options.replica, write_class, size));
+}
+
+static bool awaits_reclaim(const struct vxc_caller *caller, uint16_t kind, uint64_t size)
+{
+    const struct vxc_gateway *g = caller->gateway;
+
+    return vxc_gateway_has_replica(g) &&
+           vxc_fsm_write_awaits_reclaim(g->options.fsm,
+                                        kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
+                                        caller->bytes + size) &&
+           vxc_replica_advances(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
+}
+
+/* False if the write must be put back. */
+static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
+{
+    if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
+        return true;
+    }
+    if (vxc_cold_turn_is_full(&caller->gateway->cold)) {
+        vxc_cold_yield(caller);
+        await(caller);
+        vxc_caller_block(caller);
+        return false;
+    }
+    command->namespace_id = kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id;
+    caller->cold.is_prefetched = vxc_cold_prefetch(caller, command, &caller->cold.write);
+    return caller->cold.is_prefetched;
+}
+
+bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *m, uint64_t size)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_command command;
+    const char *ignored;
+    const bool is_valid = vxc_route(m, &g->scratch, &command, &ignored) == 0;
+    /* A state sync, whose list is not built yet, and an invalid request count as growth. */
+    const enum vxc_write_class write_class =
+        is_valid ? vxc_write_class_of(&command) : VXC_WRITE_GROWTH;
+    uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
+
+    if (is_valid && !prefetch_write(caller, m->kind, &command)) {
+        vxc_conn_put_back(caller->conn);
+        return false;
+    }
+    if (vxc_user_change_holds(caller, NULL) ||
+        (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
+        await(caller);
+    } else if (vxc_write_must_wait(g, write_class, size)) {
+        *held_size = vxc_max_u64(*held_size, size + 1);
+        await(caller);
+    } else if (vxc_write_class_grows(write_class) && awaits_reclaim(caller, m->kind, size)) {
+        vxc_rounds_await_entry(g);
+        await(caller);
+    } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
+                                    : look_early(caller->head)) {
+        if (vxc_fairness_admit(caller, size)) {
+            caller->cold.is_prefetched = false;
+            return true;
+        }
+        caller->pause_reasons |= VXC_PAUSE_WRITE_QUEUE;
+        vxc_conn_put_back(caller->conn); /* also pauses */
+        return false;
+    }
+    vxc_conn_put_back(caller->conn);
+    vxc_caller_block(caller);
+    return false;
+}
+
+static void stop_awaiting(struct vxc_caller *caller)
+{
+    if (caller->awaits_round) {
+        TAILQ_REMOVE(&caller->gateway->rounds.callers, caller, of_waiting);
+        caller->awaits_round = false;
+    }
+}
+
+/* ---- what is at the front ---- */
+
+static bool looks_at_state(const struct vxc_pending *r)
+{
+    return r->state == VXC_PENDING_BEGUN ||
+           (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+}
+
+/* True for a request that an outdated caller never gets an answer to. Its client sends it again on
+ * the next connection. */
+static bool is_dropped(const struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    return caller->is_outdated &&
+           (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_BEGUN);
+}
+
+/* `r` has yet to begin. */
+static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    struct vxc_message m;
+
+    /* it was decoded once before it was kept */
+    vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
+    return vxc_user_change_holds(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
+}
+
+/* Does it wait for more than its turn? */
+static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    const bool is_settled = r->round <= g->rounds.confirmed || r->round <= g->rounds.refused;
+
+    if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD || is_dropped(caller, r)) {
+        return true;
+    }
+    if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind) &&
+        awaits_user_change(caller, r)) {
+        await(caller);
+        return true;
+    }
+    if (is_settled &&
+        (!looks_at_state(r) ||
+         vxc_read_may_look(caller, r->kind, vxc_slice(r->payload, r->payload_size)))) {
+        return false;
+    }
+    await(caller);
+    if (caller->proposed > 0 &&
+        (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_REFUSED)) {
+        (void)look_early(caller->head);
+    }
+    return true;
+}
+
+static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    const struct vxc_gateway *g = caller->gateway;
+
+    if (r->round > g->rounds.confirmed) {
+        vxc_reply_error(caller, r->kind, r->request_id, g->rounds.refusal, NULL);
+    } else if (vxc_is_lack(r->code) && vxc_lease_may_have_applied(r)) {
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        "busy: an earlier attempt of this write may take effect, and the node "
+                        "lacks the disk space or memory to find out; retry later");
+    } else {
+        vxc_reply_error(caller, r->kind, r->request_id, r->code, r->text);
+    }
+    if (r->code == VXC_EVERSION) {
+        vxc_conn_cut(caller->conn, r->code,
+                     "the client and the server have no protocol version in common", true);
+    }
+}
+
+/* Its turn has come. */
+static void answer(struct vxc_caller *caller, struct vxc_pending *r)
+{
+    int rv = r->state == VXC_PENDING_READY && r->round == 0 ? 0 : vxc_read_refusal(r);
+
+    if (r->state == VXC_PENDING_ANSWERED) {
+        return;
+    }
+    if (r->state == VXC_PENDING_REFUSED) {
+        refuse_now(caller, r);
+    } else if (rv != 0) {
+        vxc_reply_error(caller, r->kind, r->request_id, rv, NULL);
+    } else if (r->state == VXC_PENDING_READY) {
+        vxc_reply_kept(caller, vxc_slice(r->payload, r->payload_size));
+    } else if (r->state == VXC_PENDING_BEGUN) {
+        struct vxc_gateway *g = caller->gateway;
+        const uint64_t before = vxc_fsm_work(g->options.fsm);
+
+        vxc_session_resumed(r);
+        g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
+    } else {
+        vxc_read_answer(r);
+    }
+}
+
+/* The message points into the payload, and vxc_pending_keep() would overwrite or free that. So the
+ * request gives it up first. */
+static void begin(struct vxc_pending *r)
+{
+    uint8_t small[sizeof r->small];
+    uint8_t *payload = r->payload == r->small ? memcpy(small, r->small, sizeof small) : r->payload;
+    struct vxc_message m;
+
+    /* it was decoded once before it was kept */
+    vxc_check(vxc_message_decode(r->kind, vxc_slice(payload, r->payload_size), &m) == 0);
+    r->payload = NULL;
+    r->payload_size = 0;
+    vxc_pending_begin(r, &m);
+    if (payload != small) {
+        vxc_free(payload);
+    }
+}
+
+/* Closes the connection once all its replies are sent, so that the client looks for the new
+ * primary, or says hello again. */
+static void leave_when_idle(struct vxc_caller *caller)
+{
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) &&
+        (caller->head == NULL || is_dropped(caller, caller->head)) && caller->conn != NULL &&
+        !vxc_delivery_is_behind(caller)) {
+        vxc_conn_cut(caller->conn, caller->leave_code, caller->leave_reason, true);
+    }
+}
+
+void vxc_caller_leave(struct vxc_caller *caller)
+{
+    vxc_caller_leave_because(
+        caller, VXC_ENOTPRIMARY,
+        "this node is no longer the primary; resume the session on the new primary");
+}
+
+void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason)
+{
+    vxc_caller_announce_close(caller);
+    caller->leave_code = code;
+    caller->leave_reason = reason;
+    vxc_caller_set_pause(caller, VXC_PAUSE_LEAVING, true);
+    leave_when_idle(caller);
+}
+
+uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
+{
+    return vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) && caller->is_detached &&
+                   !VXC_PLANTED(reply_skips_events)
+               ? vxc_min_u64(index, caller->detached_index)
+               : index;
+}
+
+/* Looks ahead of the front while a row of reads is answered. */
+struct outlook {
+    struct vxc_pending *furthest; /* looked at; NULL: none that is still in the FIFO */
+    uint32_t distance;            /* from the front */
+};
+
+static void look_ahead(struct vxc_caller *caller, struct outlook *o)
+{
+    if (o->furthest == NULL) {
+        *o = (struct outlook){.furthest = caller->head};
+    }
+    while (o->distance < VXC_FSM_EXPECT_AHEAD && o->furthest->next != NULL) {
+        const struct vxc_pending *r = o->furthest = o->furthest->next;
+
+        o->distance++;
+        if (r->state == VXC_PENDING_WAITING) {
+            vxc_read_expect(caller, r->kind, vxc_slice(r->payload, r->payload_size));
+        }
+    }
+}
+
+static void step_on(struct vxc_caller *caller, struct outlook *o)
+{
+    if (o->distance == 0) {
+        o->furthest = NULL;
+    } else {
+        o->distance--;
+    }
+    pop_head(caller);
+}
+
+void vxc_caller_drain(struct vxc_caller *caller)
+{
+    struct outlook outlook = {0};
+    bool may_defer = true;
+
+    stop_deferring(caller);
+    while (caller->head != NULL && !must_wait(caller, caller->head)) {
+        struct vxc_pending *r = caller->head;
+
+        look_ahead(caller, &outlook);
+
+        if (may_defer && caller->conn != NULL &&
+            (vxc_conn_is_choked(caller->conn) || vxc_delivery_is_full(caller))) {
+            if (defer(caller)) {
+                break;
+            }
+            may_defer = false; /* it is cut when this becomes too much */
+        }
+        if (caller->conn != NULL && vxc_conn_out(caller->conn) != NULL) {
+            if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind)) {
+                begin(r);
+                continue; /* what became of it is looked at */
+            }
+            answer(caller, r);
+        }
+        step_on(caller, &outlook);
+    }
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED | VXC_PAUSE_IN_FLIGHT)) {
+        vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED,
+                             vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED) &&
+                                 caller->head != NULL);
+    }
+    leave_when_idle(caller);
+}
+
+/* ---- what the log answers ---- */
+
+/* In a session, a refusal waits for a round. A deposed primary does not know whether a retried
+ * write has been applied, and clients before 0.3.0 renew their lease with any response. */
+void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
+{
+    int rv = 0;
+
+    r->round = 0;
+    if (code != VXC_ENOTPRIMARY && vxc_caller_session(r->caller) != 0) {
+        rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
+    }
+    r->state = VXC_PENDING_REFUSED;
+    r->code = rv != 0 ? rv : code;
+    r->text = rv != 0 ? NULL : text;
+    vxc_order_on_refusal(r, r->code);
+}
+
+void vxc_pending_proposed(struct vxc_pending *r)
+{
+    struct vxc_caller *caller = r->caller;
+
+    if (r->state == VXC_PENDING_PROPOSED) {
+        return; /* its next stage */
+    }
+    r->state = VXC_PENDING_PROPOSED;
+    r->begun_us = vxc_gateway_turn_us(caller->gateway);
+    caller->gateway->proposed++;
+    caller->proposed++;
+    caller->scans = 0;
+}
+
+/* Its payload is not kept, and an operator wants to know what was slow. */
+static void note_name(struct vxc_pending *r, struct vxc_slice name)
+{
+    r->name_size = name.size < sizeof r->name ? (uint32_t)name.size : (uint32_t)sizeof r->name;
+    if (r->name_size > 0) {
+        memcpy(r->name, name.data, r->name_size);
+    }
+}
+
+void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *command)
+{
+    int rv = vxc_audit_prepare(r, command);
+
+    if (rv == 0) {
+        rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
+    }
+    if (rv == 0) {
+        note_name(r, command->name);
+        vxc_pending_proposed(r);
+    } else {
+        vxc_pending_refuse(r, rv,
+                           rv == VXC_EBUSY && r->proposal.refusal == NULL
+                               ? "busy: too many requests are waiting to be committed; retry later"
+                               : r->proposal.refusal);
+    }
+}
+
+bool vxc_pending_continue(struct vxc_pending *r, const struct vxc_command *command)
+{
+    int rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
+
+    if (rv != 0) {
+        vxc_reply_error(r->caller, r->kind, r->request_id, rv, r->proposal.refusal);
+    }
+    return rv == 0;
+}
+
+/* Are writes before it still on their way? Results come in the order of the log, but for those of
+ * commands that were given up before they reached it. */
+static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *result)
+{
+    const struct vxc_pending *before = r->caller->head;
+
+    while (result->code != 0 && before != r && before->state != VXC_PENDING_PROPOSED) {
+        before = before->next;
+    }
+    return result->code != 0 && before != r;
+}
+
+/* Reads in front may still wait for their round: then the reply is kept. */
+void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result,
+                          bool (*reply)(struct vxc_pending *, const struct vxc_result *))
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_buffer early = {0};
+    bool front = caller->head == r;
+    /* Its entry did not reach the log. */
+    const bool is_refused =
+        vxc_is_lack(result->code) && result->index == 0 && r->sequence != 0 && caller->conn != NULL;
+
+    if (r->audit != NULL && !vxc_membership_is_change(r->kind)) { /* those take several steps */
+        vxc_audit_result(r, result);
+    }
+    if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {
+        /* the next primary knows the answer: the client asks there again, under this sequence */
+        vxc_caller_leave(caller);
+    } else if (is_refused) {
+        vxc_pending_refuse(r, result->code, result->text);
+    } else if (caller->conn != NULL || vxc_membership_is_change(r->kind)) {
+        caller->early = front ? NULL : &early;
+        caller->outbound.reply_merges =
+            r->kind == VXC_KIND_REGISTRATION_ADD || r->kind == VXC_KIND_REGISTRATION_REMOVE;
+        if (reply(r, result)) {
+            vxc_check(front);
+            return; /* the next stage was proposed under the same request */
+        }
+        caller->early = NULL;
+        caller->outbound.reply_merges = false;
+    }
+    caller->proposed--;
+    caller->gateway->proposed--;
+    if (is_refused) {
+        vxc_caller_drain(caller);
+        return;
+    }
+    if (front) {
+        pop_head(caller);
+        vxc_caller_drain(caller);
+        return;
+    }
+    if (caller->conn == NULL) { /* it never left for the log, while those before it did */
+        take_out(r);
+        return;
+    }
+    keep_reply(r, &early);
+    if (caller->proposed > 0 && !is_overtaking(r, result)) {
+        (void)look_early(r->next);
+    }
+}
+
+void vxc_caller_close(struct vxc_caller *caller)
+{
+    struct vxc_pending *r = caller->head;
+
+    caller->conn = NULL; /* first, so that clearing a pause reason does not resume it */
+    stop_deferring(caller);
+    stop_awaiting(caller);
+    vxc_delivery_free(caller);
+    vxc_backlog_forget(caller);
+    vxc_renewal_untrack(caller);
+    vxc_fairness_forget(caller);
+    vxc_cold_forget(caller);
+    vxc_topology_unsubscribe(caller);
+    caller->head = caller->tail = NULL;
+    while (r != NULL) {
+        struct vxc_pending *next = r->next;
+        r->next = NULL;
+        if (r->state != VXC_PENDING_PROPOSED) {
+            recycle(r);
+        } else if (caller->tail != NULL) {
+            caller->tail = caller->tail->next = r;
+        } else {
+            caller->head = caller->tail = r;
+        }
+        r = next;
+    }
+}
+
+void vxc_caller_resume(struct vxc_caller *caller)
+{
+    stop_awaiting(caller);
+    if (caller->proposed > 0) {
+        (void)look_early(caller->head);
+    }
+    vxc_caller_drain(caller);
+}

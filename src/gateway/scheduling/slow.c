@@ -1,0 +1,191 @@
+#include "gateway/scheduling/slow.h"
+
+#include "gateway/internal.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+
+enum {
+    LOOK_US = 5000,      /* between two looks at what holds up the log */
+    LONG_TURN_MS = 20,   /* more is the node's own work, or nobody gave it a processor */
+    TOLD_EVERY_MS = 1000 /* as vxc_logger_pace has it */
+};
+
+#define AS_CONFIGURED UINT64_MAX
+
+static atomic_uint_fast64_t override_ms = AS_CONFIGURED;
+
+void vxc_slow_request_bound(uint64_t ms)
+{
+    atomic_store(&override_ms, ms);
+}
+
+/* ---- what holds up the log ---- */
+
+/* What the oldest entry waits for that is not yet applied; without one, what reads wait for. */
+static enum vxc_wait look(const struct vxc_gateway *g)
+{
+    struct vxc_replica_status status;
+    uint64_t next;
+
+    if (!vxc_gateway_has_replica(g)) {
+        return VXC_WAIT_NOTHING;
+    }
+    if (g->proposed == 0) {
+        return g->rounds.asked > g->rounds.confirmed ? VXC_WAIT_MAJORITY : VXC_WAIT_NOTHING;
+    }
+    vxc_replica_status(g->options.replica, &status);
+    next = status.applied_index + 1;
+    if (status.commit_index >= next) {
+        return VXC_WAIT_APPLY;
+    }
+    /* one that is not in the log yet waits for the flushes before it */
+    return status.durable_index < next ? VXC_WAIT_FLUSH : VXC_WAIT_MAJORITY;
+}
+
+static void begin_span(struct vxc_slow *s, uint64_t since_us, enum vxc_wait wait)
+{
+    if (s->spans_total == 0 || s->spans[(s->spans_total - 1) % VXC_SLOW_SPANS].wait != wait) {
+        s->spans[s->spans_total % VXC_SLOW_SPANS].since_us = since_us;
+        s->spans[s->spans_total % VXC_SLOW_SPANS].wait = wait;
+        s->spans_total++;
+    }
+}
+
+/* What took most of the time between the two. */
+static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, uint64_t to_us)
+{
+    uint64_t sums[VXC_WAITS_COUNT] = {0};
+    enum vxc_wait longest = VXC_WAIT_CLIENT; /* nothing else held it up */
+
+    for (uint64_t i = s->spans_total; i > 0 && s->spans_total - i < VXC_SLOW_SPANS; i--) {
+        const size_t at = (i - 1) % VXC_SLOW_SPANS;
+        const uint64_t since_us = s->spans[at].since_us > from_us ? s->spans[at].since_us : from_us;
+
+        if (since_us < to_us) {
+            sums[s->spans[at].wait] += to_us - since_us;
+            to_us = since_us;
+        }
+    }
+    sums[VXC_WAIT_CLIENT] += sums[VXC_WAIT_NOTHING];
+    for (enum vxc_wait wait = VXC_WAIT_CLIENT; wait < VXC_WAITS_COUNT; wait++) {
+        longest = sums[wait] > sums[longest] ? wait : longest;
+    }
+    return longest;
+}
+
+/* ---- requests ---- */
+
+/* The object of a write was noted; a read still has its payload. */
+static size_t name_of(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE])
+{
+    struct vxc_message m;
+    struct vxc_command command = {0};
+    const char *text = NULL;
+    size_t size = r->name_size;
+
+    memcpy(name, r->name, size);
+    if (size == 0 && r->state == VXC_PENDING_WAITING && r->payload != NULL &&
+        vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0 &&
+        vxc_route(&m, &r->caller->gateway->scratch, &command, &text) == 0 &&
+        command.name.size > 0) {
+        size = command.name.size < VXC_SLOW_NAME_SIZE ? command.name.size : VXC_SLOW_NAME_SIZE;
+        memcpy(name, command.name.data, size);
+    }
+    return size;
+}
+
+void vxc_slow_judge(const struct vxc_pending *r)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_slow *s = &g->slow;
+    const uint64_t ms = atomic_load_explicit(&override_ms, memory_order_relaxed);
+    const uint64_t bound = (ms == AS_CONFIGURED ? g->options.slow_request_ms : ms) * 1000;
+    const uint64_t now_us = vxc_gateway_turn_us(g);
+
+    if (now_us - r->arrived_us < bound || bound == 0 || vxc_membership_is_change(r->kind)) {
+        return;
+    }
+    s->total++;
+    if (s->total - s->told > 1 &&
+        now_us - r->arrived_us <= s->longest.ended_us - s->longest.arrived_us) {
+        return;
+    }
+    s->longest.kind = r->kind;
+    s->longest.namespace_id = r->caller->namespace_id;
+    s->longest.arrived_us = r->arrived_us;
+    s->longest.ended_us = now_us;
+    s->longest.name_size = name_of(r, s->longest.name);
+    (void)snprintf(s->longest.address, sizeof s->longest.address, "%s",
+                   r->caller->conn != NULL ? vxc_conn_address(r->caller->conn) : "-");
+}
+
+/* ---- the line ---- */
+
+/* A text for quotes: it ends where they do. */
+static void copy_text(char *out, size_t size, struct vxc_slice text)
+{
+    const size_t count = text.size < size - 1 ? text.size : size - 1;
+
+    for (size_t i = 0; i < count; i++) {
+        out[i] = text.data[i] == '"' || text.data[i] == '\0' ? '?' : (char)text.data[i];
+    }
+    out[count] = '\0';
+}
+
+static void name_namespace(const struct vxc_gateway *g, uint64_t id, char *name, size_t size)
+{
+    struct vxc_slice found;
+
+    if (vxc_gateway_namespace_name(g, id, &found)) {
+        copy_text(name, size, found);
+    } else {
+        (void)snprintf(name, size, "#%" PRIu64, id);
+    }
+}
+
+static void tell(struct vxc_gateway *g)
+{
+    static const char *const waits[] = {"client", "client", "flush", "majority", "apply"};
+    struct vxc_slow *s = &g->slow;
+    const struct vxc_message_schema *schema = vxc_message_schema(s->longest.kind);
+    char space[VXC_SLOW_NAME_SIZE + 1];
+    char object[VXC_SLOW_NAME_SIZE + 1];
+
+    name_namespace(g, s->longest.namespace_id, space, sizeof space);
+    copy_text(object, sizeof object, vxc_slice(s->longest.name, s->longest.name_size));
+    vxc_logger_event(g->options.logger, VXC_LOGGED_SLOW_REQUEST,
+                     "kind=%s namespace=\"%s\" object=\"%s\" ms=%" PRIu64
+                     " waited_for=%s address=%s left_out=%" PRIu64,
+                     schema != NULL ? schema->name : "-", space, object,
+                     (s->longest.ended_us - s->longest.arrived_us) / 1000,
+                     waits[longest_wait(s, s->longest.arrived_us, s->longest.ended_us)],
+                     s->longest.address, s->total - s->told - 1);
+    s->told = s->total;
+}
+
+void vxc_slow_turn(struct vxc_gateway *g)
+{
+    struct vxc_slow *s = &g->slow;
+    const bool waits = g->proposed > 0 || g->rounds.asked > g->rounds.confirmed;
+    uint64_t now_us;
+
+    if (!waits && s->total == s->told &&
+        (s->spans_total == 0 ||
+         s->spans[(s->spans_total - 1) % VXC_SLOW_SPANS].wait == VXC_WAIT_NOTHING)) {
+        return;
+    }
+    now_us = g->options.clock->monotonic_ns(g->options.clock->data) / 1000;
+    if (now_us / 1000 - g->last_turn_ms >= LONG_TURN_MS) {
+        begin_span(s, g->last_turn_ms * 1000, VXC_WAIT_APPLY);
+    }
+    if (now_us - s->looked_us >= LOOK_US || !waits) {
+        s->looked_us = now_us;
+        begin_span(s, now_us, look(g));
+    }
+    if (s->total != s->told && now_us / 1000 - s->told_ms >= TOLD_EVERY_MS) {
+        s->told_ms = now_us / 1000;
+        tell(g);
+    }
+}

@@ -1,0 +1,34 @@
+/* The order of a session's writes, for refusals that do not reach the Raft log.
+ *
+ * The client retries a write that was refused as busy or redirected. If a later write were
+ * accepted meanwhile, the state machine would have to fail that retry (sessions/reply.h). So the
+ * later writes are refused too, until the client restarts with its oldest one.
+ */
+#include "base/planted.h"
+#include "gateway/internal.h"
+
+bool vxc_order_applies(const struct vxc_caller *caller, uint64_t sequence)
+{
+    return sequence != 0 &&
+           (caller->features & ~caller->withheld_features & VXC_FEATURE_ORDER) != 0 &&
+           !VXC_PLANTED(order_not_enforced);
+}
+
+void vxc_order_on_refusal(const struct vxc_pending *request, int code)
+{
+    if ((code == VXC_EBUSY || code == VXC_ENOTPRIMARY) &&
+        vxc_order_applies(request->caller, request->sequence) &&
+        !VXC_PLANTED(gateway_accepts_after_refusal)) {
+        request->caller->awaits_restart = true;
+    }
+}
+
+/* The floor can pass a queued acquire, whose retry changes nothing and is no restart. */
+bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame)
+{
+    if (!caller->awaits_restart || frame->sequence <= frame->floor) {
+        return true;
+    }
+    caller->awaits_restart = frame->sequence != frame->floor + 1;
+    return !caller->awaits_restart;
+}

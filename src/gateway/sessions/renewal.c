@@ -1,0 +1,261 @@
+/* Contact, unrequested renewals and announced closes (docs/reference/leases.md).
+ *
+ * Pings and pongs are ordered with the data of their connection, so they wait whenever it does.
+ * This file samples all connections periodically, which costs nothing per request. It extends the
+ * lease of a client that is only delayed, and notifies that client once a quorum has confirmed the
+ * primary. A client without a session gets the same message, so that it keeps its connection.
+ */
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "gateway/internal.h"
+
+static bool takes_renewals(const struct vxc_caller *c)
+{
+    return (c->features & VXC_FEATURE_RENEWALS) != 0;
+}
+
+static uint64_t interval_ms(const struct vxc_caller *c)
+{
+    const uint64_t ms =
+        c->lease != NULL ? c->lease->timeout_ms / VXC_RENEWALS_PER_LEASE : UINT64_MAX;
+
+    return vxc_max_u64(vxc_min_u64(ms, VXC_RENEWAL_MS_MAX), VXC_RENEWAL_MS_MIN);
+}
+
+void vxc_renewal_track(struct vxc_caller *c)
+{
+    struct vxc_gateway *g = c->gateway;
+    const uint64_t now_ms = vxc_gateway_now_ms(g);
+
+    if (!takes_renewals(c) && c->lease == NULL) {
+        return;
+    }
+    if (takes_renewals(c)) {
+        vxc_conn_allow_fragments(c->conn);
+    }
+    if (!c->contact.is_tracked) {
+        LIST_INSERT_HEAD(&g->renewals.callers, c, of_renewals);
+        c->contact.is_tracked = true;
+        c->contact.sampled_ms = now_ms;
+    }
+    g->renewals.due_ms = vxc_min_u64(g->renewals.due_ms, now_ms + interval_ms(c));
+}
+
+void vxc_renewal_untrack(struct vxc_caller *c)
+{
+    if (c->contact.is_tracked) {
+        LIST_REMOVE(c, of_renewals);
+        c->contact.is_tracked = false;
+    }
+}
+
+/* ---- contact ---- */
+
+static bool output_is_full(const struct vxc_caller *c)
+{
+    return vxc_conn_is_choked(c->conn) || vxc_conn_is_writing(c->conn) || c->outbound.awaits_room;
+}
+
+/* True if bytes have arrived that may not have been handled as a frame. */
+static bool sample_input(struct vxc_caller *c, uint64_t now_ms)
+{
+    const uint64_t received = vxc_conn_received_bytes(c->conn);
+
+    if (received == c->contact.received_bytes) {
+        return false;
+    }
+    const bool is_partial = vxc_conn_is_receiving(c->conn);
+
+    c->contact.received_bytes = received;
+    c->contact.received_ms =
+        is_partial || c->lease == NULL ? now_ms : vxc_min_u64(c->lease->heard_ms, now_ms);
+    return is_partial;
+}
+
+/* True if the client's silence is explained by this node's output or pause. */
+static bool excuses_silence(struct vxc_caller *c, uint64_t now_ms)
+{
+    const uint64_t before = c->contact.acknowledged_bytes;
+
+    /* Older clients send nothing while they wait for a pong. */
+    if (vxc_conn_is_read(c->conn) && (takes_renewals(c) || !output_is_full(c))) {
+        return false;
+    }
+    const uint64_t acknowledged = vxc_conn_acknowledged_bytes(c->conn);
+
+    c->contact.acknowledged_bytes = acknowledged;
+    if (output_is_full(c)) {
+        return acknowledged != before;
+    }
+    /* The kernel of a stopped process acknowledges too. A live client reconnects in time. */
+    if (takes_renewals(c) &&
+        now_ms - c->contact.received_ms > (uint64_t)VXC_PAUSE_LEASES_MAX * c->lease->timeout_ms) {
+        return false;
+    }
+    return acknowledged != before || acknowledged == vxc_conn_taken_bytes(c->conn);
+}
+
+/* Updates the last contact. True if the client may be waiting in vain for a pong. */
+static bool sample(struct vxc_caller *c, uint64_t now_ms)
+{
+    const struct vxc_contact before = c->contact;
+    const bool is_uploading = sample_input(c, now_ms);
+
+    c->contact.sampled_ms = now_ms;
+    if (c->lease != NULL && !c->lease->expiring && (excuses_silence(c, now_ms) || is_uploading) &&
+        !VXC_PLANTED(contact_needs_a_frame)) {
+        c->lease->contact_ms = now_ms;
+    }
+    return is_uploading || !vxc_conn_is_read(c->conn) || output_is_full(c) ||
+           c->contact.received_bytes - before.received_bytes >= VXC_RENEWAL_UPLOAD_BYTES ||
+           c->outbound.replies.size > 0 ||
+           (c->head != NULL && c->head->arrived_us / 1000 <= before.sampled_ms);
+}
+
+/* ---- announced closes ---- */
+
+/* If memory is short, the client only counts a grace period that does not run. */
+static void put_closing(struct vxc_buffer *out)
+{
+    const struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_CLOSING);
+
+    (void)vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
+}
+
+void vxc_caller_announce_close(struct vxc_caller *c)
+{
+    /* A stopping node may never read the resume that follows a hello. */
+    const bool may_have_session = c->lease != NULL || (c->is_dated && c->gateway->is_stopping);
+
+    if (!may_have_session || c->waives_grace || c->conn == NULL ||
+        (c->features & VXC_FEATURE_CLOSING) == 0) {
+        return;
+    }
+    struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
+
+    if (out != NULL && !VXC_PLANTED(close_not_announced)) {
+        c->waives_grace = true;
+        put_closing(out);
+        vxc_conn_touch(c->conn);
+    }
+}
+
+void vxc_gateway_announce_stop(struct vxc_gateway *g)
+{
+    g->is_stopping = true;
+    for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
+         c = LIST_NEXT(c, of_renewals)) {
+        vxc_caller_announce_close(c);
+    }
+}
+
+/* ---- renewals ---- */
+
+/* A client that waits for a hello or a resume must not be kept waiting: its lease is running. */
+static bool may_renew(const struct vxc_caller *c)
+{
+    if (!takes_renewals(c) || vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) || c->is_outdated ||
+        c->refusal != NULL) {
+        return false;
+    }
+    if (c->lease != NULL) {
+        return !c->lease->expiring;
+    }
+    return c->head == NULL ||
+           (c->head->kind != VXC_KIND_HELLO && c->head->kind != VXC_KIND_SESSION_RESUME);
+}
+
+/* The contents are fixed before the round begins, because it proves nothing about later times. */
+static void prepare(struct vxc_caller *c, uint64_t now_ms)
+{
+    const uint64_t contact_ms = c->lease != NULL ? vxc_lease_contact_ms(c->lease) : now_ms;
+
+    c->contact.is_prepared = true;
+    c->contact.renewal = (struct vxc_msg_event_renewal){
+        .session = vxc_caller_session(c),
+        .received_bytes = c->contact.received_bytes,
+        .received_ms = c->contact.received_ms,
+        .contact_ms = vxc_min_u64(contact_ms, now_ms), /* a loop gap can put it in the future */
+        .paused = !vxc_conn_is_read(c->conn) && !output_is_full(c),
+    };
+}
+
+static void send_renewal(struct vxc_caller *c)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RENEWAL);
+    struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
+
+    m.event_renewal = c->contact.renewal;
+    if (out != NULL && c->waives_grace) {
+        put_closing(out); /* the renewal may have replaced it */
+    }
+    if (VXC_PLANTED(renewal_waits_for_events)) {
+        vxc_reply_message(c, 0, VXC_FRAME_EVENT, &m);
+    } else if (out != NULL && vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out) == 0) {
+        vxc_conn_touch(c->conn); /* if memory is short, the next renewal replaces it */
+    }
+}
+
+static void finish_round(struct vxc_gateway *g, bool is_confirmed)
+{
+    g->renewals.round = 0;
+    for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
+         c = LIST_NEXT(c, of_renewals)) {
+        if (c->contact.is_prepared && is_confirmed && may_renew(c) &&
+            c->contact.renewal.session == vxc_caller_session(c)) {
+            send_renewal(c);
+        }
+        c->contact.is_prepared = false;
+    }
+}
+
+void vxc_renewals_on_round(struct vxc_gateway *g)
+{
+    const uint64_t round = g->renewals.round;
+
+    if (round == 0) {
+        return;
+    }
+    const uint64_t withheld =
+        vxc_gateway_has_replica(g) ? vxc_replica_withheld_round(g->options.replica) : 0;
+
+    if (round <= g->rounds.confirmed || (withheld != 0 && round <= g->rounds.base + withheld)) {
+        finish_round(g, true);
+    } else if (round <= g->rounds.refused) {
+        finish_round(g, false);
+    }
+}
+
+uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
+{
+    uint64_t wait_ms = UINT64_MAX - now_ms;
+    bool needs_round = false;
+
+    if (now_ms < g->renewals.due_ms) {
+        return g->renewals.due_ms - now_ms;
+    }
+    for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
+         c = LIST_NEXT(c, of_renewals)) {
+        wait_ms = vxc_min_u64(wait_ms, interval_ms(c));
+        /* The shortest interval sets the pace. Half of its own keeps a caller from being late. */
+        if (now_ms - c->contact.sampled_ms < interval_ms(c) / 2) {
+            continue;
+        }
+        if (sample(c, now_ms) && g->renewals.round == 0 && may_renew(c)) {
+            prepare(c, now_ms);
+            needs_round = true;
+        }
+        if (takes_renewals(c)) {
+            vxc_backlog_check_calls(c, now_ms);
+        }
+    }
+    g->renewals.due_ms = now_ms + wait_ms;
+    if (needs_round) {
+        const int rv = vxc_rounds_ask(g, 0, &g->renewals.round);
+
+        if (rv != 0 || g->renewals.round == 0 || VXC_PLANTED(renewal_without_quorum)) {
+            finish_round(g, rv == 0);
+        }
+    }
+    return wait_ms;
+}

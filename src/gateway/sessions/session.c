@@ -1,0 +1,601 @@
+/* Hello, namespaces and sessions: the requests that decide what later ones of a connection mean.
+ * They are begun in their turn and block their caller until they are answered. */
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/planted.h"
+#include "gateway/internal.h"
+
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { SECRET_SIZE = 16 };
+
+bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
+{
+    return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
+}
+
+uint64_t vxc_gateway_features(const struct vxc_gateway *g)
+{
+    const unsigned format = vxc_gateway_has_state(g) ? vxc_fsm_format(g->options.fsm) : 0;
+    uint64_t features = VXC_FEATURES;
+
+    if (format < VXC_FORMAT_SHARED_LOCKS) {
+        features -= VXC_FEATURE_SHARED_LOCKS;
+    }
+    if (format < VXC_FORMAT_TRANSIENT) {
+        features -= VXC_FEATURE_TRANSIENT;
+    }
+    return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
+}
+
+/* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
+ * that is answered as the primary. A client resumes only after that reply, so it had not abandoned
+ * the connection by then. A later hello may have been delayed together with the resume. */
+static void date_connection(struct vxc_caller *caller)
+{
+    if ((!caller->is_dated || VXC_PLANTED(lease_dated_by_any_hello)) &&
+        !VXC_PLANTED(lease_kept_connection_refused)) {
+        caller->is_dated = true;
+        caller->serial = caller->gateway->next_serial++;
+    }
+}
+
+/* Also of a node whose state is being repaired, which knows no more than who it is. */
+static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
+{
+    static const uint8_t no_cluster[16];
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_message m = vxc_message_of(VXC_KIND_HELLO_REPLY);
+    struct vxc_replica_status status = {0};
+
+    if (vxc_gateway_has_replica(g)) {
+        vxc_replica_status(g->options.replica, &status);
+    }
+    m.hello_reply.version = VXC_PROTOCOL_VERSION;
+    m.hello_reply.features = caller->features & vxc_gateway_features(g);
+    m.hello_reply.node_id = g->options.node_id;
+    m.hello_reply.cluster_id =
+        vxc_slice(vxc_gateway_has_state(g) ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
+    m.hello_reply.connection_id = caller->id;
+    m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
+    m.hello_reply.primary = vxc_gateway_serves(g) == 0;
+    /* A client that stayed without learning the cluster id could not verify the other members, and
+     * so could never fail over to them. One whose resume came too early would have to reconnect. */
+    if (m.hello_reply.primary && (!vxc_gateway_has_cluster_id(g) ||
+                                  (!g->leading && (caller->features & VXC_FEATURE_SESSION) != 0))) {
+        m.hello_reply.primary = false;
+    } else {
+        m.hello_reply.primary_address = vxc_membership_address(g, status.primary_id);
+    }
+    m.hello_reply.frame_size_max = VXC_FRAME_SIZE_MAX;
+    m.hello_reply.refusal = vxc_slice_of_string(caller->refusal != NULL ? caller->refusal : "");
+    m.hello_reply.user = vxc_slice_of_string(vxc_identity_name(caller));
+    m.hello_reply.levels = caller->levels.may;
+    m.hello_reply.epoch = caller->epoch = g->epoch;
+    m.hello_reply.site = vxc_slice_of_string(vxc_site_of(g, g->options.node_id));
+    m.hello_reply.term = status.term;
+    if (m.hello_reply.primary) {
+        date_connection(caller);
+    }
+    caller->lacks_cluster_id =
+        !vxc_gateway_has_cluster_id(g) && (caller->features & VXC_FEATURE_CLUSTER_ID) != 0;
+    if (caller->lacks_cluster_id) {
+        vxc_topology_subscribe(caller);
+        g->topology.owes_cluster_id = true;
+    }
+    caller->withheld_features = caller->features - m.hello_reply.features;
+    g->topology.owed_features |= caller->withheld_features;
+    vxc_reply_message(caller, request_id, flags, &m);
+    if (g->is_stopping) {
+        vxc_caller_announce_close(caller);
+    }
+}
+
+void vxc_session_repeat_hello(struct vxc_caller *caller)
+{
+    const struct vxc_gateway *g = caller->gateway;
+
+    if ((caller->lacks_cluster_id && vxc_gateway_has_cluster_id(g) &&
+         !VXC_PLANTED(cluster_id_not_announced)) ||
+        ((caller->withheld_features & vxc_gateway_features(g)) != 0 && caller->epoch == g->epoch)) {
+        answer_hello(caller, 0, VXC_FRAME_EVENT);
+    }
+}
+
+static void answer_namespace(struct vxc_caller *caller, const struct vxc_pending *r, uint64_t index)
+{
+    if (r->kind == VXC_KIND_HELLO) {
+        answer_hello(caller, r->request_id, 0);
+    } else {
+        struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
+        m.done_reply.index = vxc_caller_limit_index(caller, index);
+        vxc_reply_message(caller, r->request_id, 0, &m);
+    }
+}
+
+bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name)
+{
+    struct vxc_command query = {.op = VXC_OP_NAMESPACE_FIND, .name = name};
+    struct vxc_result result = {0};
+
+    if (!vxc_gateway_has_state(caller->gateway)) {
+        return false;
+    }
+    vxc_fsm_query(caller->gateway->options.fsm, &query, &result);
+    if (result.code != 0 || !result.found) {
+        return false;
+    }
+    caller->namespace_id = (uint64_t)result.number;
+    vxc_free(caller->namespace_name);
+    caller->namespace_name = NULL;
+    return true;
+}
+
+/* A backup has not got it, or not yet; or the caller has no right to it. */
+static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name)
+{
+    uint8_t *copy = vxc_malloc(name.size + 1); /* the default one has no name */
+
+    if (copy == NULL) {
+        return VXC_ENOMEM;
+    }
+    if (name.size > 0) {
+        memcpy(copy, name.data, name.size);
+    }
+    vxc_free(caller->namespace_name);
+    caller->namespace_name = copy;
+    caller->namespace_name_size = (uint32_t)name.size;
+    caller->namespace_id = VXC_NAMESPACE_NONE;
+    return 0;
+}
+
+/* The web UI only reads, so it must not create a namespace again that was removed a moment ago. */
+static bool is_admin_port(const struct vxc_caller *caller)
+{
+    const char *source = vxc_conn_source(caller->conn);
+
+    return source != NULL && strcmp(source, VXC_SOURCE_ADMIN_PORT) == 0 &&
+           !VXC_PLANTED(web_ui_creates_namespace);
+}
+
+/* hello and use_namespace: the namespace exists in the state before the answer. An existing one
+ * needs no log entry, because its removal closes the connection (namespace.c). A backup answers
+ * hello too: the client learns the primary from it, or sends stale reads. */
+static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_command ensure = {.op = VXC_OP_NAMESPACE_ENSURE, .name = name};
+    const struct vxc_levels levels = vxc_levels_in(caller, name);
+    const bool is_hello = r->kind == VXC_KIND_HELLO;
+    bool found;
+    int rv = 0;
+
+    if (!is_hello && !vxc_levels_are_some(levels)) {
+        vxc_pending_refuse(r, VXC_EDENIED, "the user has no permission in this namespace");
+        return;
+    }
+    /* one that is not his looks to him like one that is not there */
+    found = vxc_levels_are_some(levels) && vxc_session_find_namespace(caller, name);
+    if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0 &&
+        !vxc_user_change_holds(caller, NULL) && !is_admin_port(caller)) {
+        vxc_pending_propose(r, &ensure);
+        return;
+    }
+    if (!found && !is_hello && vxc_gateway_serves(g) == 0) {
+        vxc_pending_refuse(r, VXC_EDENIED,
+                           "namespace not found; creating it requires write permission");
+        return;
+    }
+    if (!found) {
+        rv = is_hello ? leave_namespace_open(caller, name) : VXC_ENOTPRIMARY;
+    }
+    if (rv != 0) {
+        vxc_pending_refuse(r, rv, NULL);
+    } else {
+        caller->levels = levels;
+        r->state = VXC_PENDING_ANSWERED;
+        answer_namespace(caller, r, vxc_gateway_applied_index(g));
+    }
+}
+
+static void open_session(struct vxc_pending *r, const struct vxc_msg_session_open *open)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    uint8_t secret[SECRET_SIZE] = {0};
+    struct vxc_command command = {
+        .op = VXC_OP_SESSION_OPEN,
+        .namespace_id = r->caller->namespace_id,
+        .a = open->timeout_ms == 0 ? g->options.timeout_ms : open->timeout_ms,
+        .name = open->name,
+        .expect = vxc_slice_of_string(vxc_identity_name(r->caller)),
+        .value = vxc_slice(secret, sizeof secret),
+    };
+
+    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_PROCESSES) {
+        command.key = vxc_connection_stats_process(&r->caller->stats);
+    }
+    g->options.clock->random(g->options.clock->data, secret, sizeof secret);
+    r->grace = (struct vxc_grace){.expire_ms = open->close_grace_ms,
+                                  .withdraw_ms = open->withdraw_ms,
+                                  .spares_holder = open->locks_outlast_grace,
+                                  .mark_ms = open->mark_ms};
+    vxc_pending_propose(r, &command);
+}
+
+void vxc_session_opened(struct vxc_gateway *g, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    if (vxc_fsm_session(g->options.fsm, session, &view) == 0) {
+        (void)vxc_lease_add(g, &view); /* out of memory: it lives until a restart judges it */
+    }
+}
+
+static void answer_session(struct vxc_caller *caller, uint32_t request_id,
+                           const struct vxc_session_view *view, bool resumed, bool resync)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_SESSION_REPLY);
+
+    m.session_reply.index = vxc_fsm_applied_index(caller->gateway->options.fsm);
+    m.session_reply.session = view->id;
+    m.session_reply.secret = view->secret;
+    m.session_reply.timeout_ms = view->timeout_ms;
+    m.session_reply.resumed = resumed;
+    m.session_reply.resync = resync;
+    m.session_reply.withdrawn_index = view->withdrawn_index;
+    vxc_session_repeat_hello(caller);
+    vxc_reply_message(caller, request_id, 0, &m);
+}
+
+static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
+{
+    static const char resumed_elsewhere[] = "the session was resumed on another connection";
+
+    while (lease->callers != NULL && lease->callers != caller) {
+        struct vxc_caller *old = lease->callers;
+
+        vxc_lease_detach(old);
+        if (vxc_delivery_is_behind(old)) {
+            vxc_delivery_cut(old, VXC_ECLOSED, resumed_elsewhere);
+        } else {
+            vxc_conn_cut(old->conn, VXC_ECLOSED, resumed_elsewhere, true);
+        }
+    }
+}
+
+/* A session's missed events and cached replies belong to the user who opened it. Another user who
+ * has its secret may continue the session, but was perhaps never permitted that history. Sessions
+ * opened before state format 3 have no owner. */
+static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
+           view.user.size == 0 ||
+           vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
+           vxc_rights_cover_all(caller, VXC_LEVEL_READ);
+}
+
+/* The connection takes the session over; another connection of it is closed. */
+static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
+{
+    const struct vxc_gateway *g = caller->gateway;
+
+    if (caller->lease != lease) {
+        caller->withheld_index =
+            may_see_history(caller, lease->session) || VXC_PLANTED(access_history_after_takeover)
+                ? 0
+                : vxc_max_u64(vxc_gateway_applied_index(g), g->result_index);
+    }
+    cut_others(lease, caller);
+    vxc_lease_attach(lease, caller);
+    caller->last_session = lease->session;
+    caller->namespace_id = lease->namespace_id;
+    caller->levels = vxc_levels_at(caller, lease->namespace_id);
+}
+
+bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret)
+{
+    return view->secret.size == SECRET_SIZE && secret.size == SECRET_SIZE &&
+           CRYPTO_memcmp(view->secret.data, secret.data, SECRET_SIZE) == 0;
+}
+
+static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
+{
+    return (struct vxc_grace){.expire_ms = resume->close_grace_ms,
+                              .withdraw_ms = resume->withdraw_ms,
+                              .spares_holder = resume->locks_outlast_grace,
+                              .mark_ms = resume->mark_ms};
+}
+
+/* Who asks for his session lives. True: its expiry is not under way, nor will it be soon. */
+static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_resume *resume)
+{
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_lease *lease = vxc_lease_find(g, resume->session);
+    struct vxc_session_view view;
+
+    if (lease == NULL || lease->review.forbidden != NULL ||
+        vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
+        !vxc_session_has_secret(&view, resume->secret) ||
+        !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
+        return false;
+    }
+    if (!vxc_lease_supersedes(lease, caller)) {
+        lease->heard_ms = vxc_gateway_now_ms(g);
+        lease->closed_ms = 0;
+        lease->grace = grace_of(resume);
+    }
+    return !lease->expiring;
+}
+
+/* Resume only reads the state, as soon as it is certain that nobody else is primary. An expiry that
+ * is under way comes first: then a command that changes nothing takes a place in the log behind
+ * it. That is the expiry of no session, which a full disk admits too. */
+static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_resume *resume)
+{
+    struct vxc_command command = {.op = VXC_OP_SESSION_EXPIRE};
+    const bool is_alive = hear(r->caller, resume);
+    uint8_t kept[8 + SECRET_SIZE + 8] = {0};
+    int rv;
+
+    r->grace = grace_of(resume);
+    if (resume->secret.size == SECRET_SIZE) {
+        vxc_store_u64(kept, resume->session);
+        memcpy(kept + 8, resume->secret.data, SECRET_SIZE);
+        vxc_store_u64(kept + 8 + SECRET_SIZE, resume->last_event_index);
+    }
+    if (vxc_pending_keep(r, vxc_slice(kept, sizeof kept)) != 0) {
+        vxc_pending_refuse(r, VXC_ENOMEM, NULL);
+        return;
+    }
+    if (!is_alive) {
+        vxc_pending_propose(r, &command);
+        return;
+    }
+    r->state = VXC_PENDING_BEGUN;
+    rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
+    if (rv != 0) {
+        vxc_pending_refuse(r, rv, NULL);
+    }
+}
+
+void vxc_session_note_permitted(const struct vxc_caller *caller)
+{
+    struct vxc_lease *lease = caller->lease;
+
+    vxc_free(lease->permitted_user);
+    lease->permitted_user = vxc_strdup(vxc_identity_name(caller)); /* NULL costs a resync */
+    lease->permitted.after = vxc_max_u64(caller->user_index, caller->withheld_index);
+    lease->permitted.until = caller->gateway->result_index;
+}
+
+/* The user's present permissions say nothing about events before its last change. Those are
+ * replayed only if its connection had the session, and so was permitted them, at that time. */
+static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *lease,
+                       uint64_t last_index)
+{
+    struct vxc_index_range unknown = {last_index, caller->user_index};
+
+    if (!may_see_history(caller, lease->session)) {
+        unknown.until = UINT64_MAX;
+    } else if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
+               strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
+        unknown.after = vxc_max_u64(last_index, lease->permitted.until);
+    }
+    return !vxc_session_may_have_events(caller->gateway->options.fsm, lease->session, unknown);
+}
+
+/* A session gains only what its user is permitted, so a result holds until the user changes or
+ * another one resumes it. */
+static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
+{
+    const char *user = vxc_identity_name(caller);
+
+    if (lease->review.user == NULL || lease->review.user_index != caller->user_index ||
+        strcmp(lease->review.user, user) != 0) {
+        vxc_lease_forget_review(lease);
+        lease->review.user = vxc_strdup(user); /* NULL costs another check */
+        lease->review.user_index = caller->user_index;
+        lease->review.forbidden = vxc_rights_forbid_session(caller, lease->session);
+    }
+    return lease->review.forbidden;
+}
+
+/* False: the resume has been refused. The session then expires with its lease, not at once, because
+ * the client may still rely on a lock. */
+static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
+{
+    struct vxc_caller *caller = r->caller;
+    const char *what;
+    char text[VXC_ERROR_TEXT_MAX];
+
+    if (!vxc_levels_are_some(vxc_levels_at(caller, lease->namespace_id))) {
+        vxc_audit_refused(caller, r->kind, lease->session, VXC_EDENIED,
+                          "no permission in the namespace of the session");
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
+                        "the user has no permission in the namespace of the session");
+        return false;
+    }
+    what = review(caller, lease);
+    if (what != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "the session cannot be resumed: it has %s for which user %s has no "
+                       "permission; open a new session",
+                       what, vxc_identity_name(caller));
+        vxc_audit_refused(caller, r->kind, lease->session, VXC_ESESSION, text);
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, text);
+    }
+    return what == NULL;
+}
+
+/* True while writes of another user may still add something that the caller is not permitted. */
+static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller *caller)
+{
+    return lease->unsettled.count > 0 &&
+           (lease->unsettled.user == NULL ||
+            strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
+}
+
+static void refuse_unknown(const struct vxc_pending *r, uint64_t session)
+{
+    const struct vxc_failover *failover = vxc_fsm_last_failover(r->caller->gateway->options.fsm);
+    char text[VXC_ERROR_TEXT_MAX] =
+        "session not found: it has expired or was closed; open a new one";
+
+    if (failover != NULL && session < failover->first_id) {
+        (void)snprintf(text, sizeof text,
+                       "the session has expired: the cluster failed over to site %s at index %llu; "
+                       "open a new one",
+                       failover->site, (unsigned long long)failover->index);
+    }
+    vxc_reply_error(r->caller, r->kind, r->request_id, VXC_ESESSION, text);
+}
+
+void vxc_session_resumed(struct vxc_pending *r)
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_gateway *g = caller->gateway;
+    uint64_t session = vxc_load_u64(r->payload);
+    uint64_t last_index = vxc_load_u64(r->payload + 8 + SECRET_SIZE);
+    struct vxc_lease *lease = NULL;
+    struct vxc_session_view view;
+    bool resync;
+
+    if (vxc_fsm_session(g->options.fsm, session, &view) == 0 && !view.legacy) {
+        lease =
+            vxc_lease_add(g, &view); /* the one that it has; anew if there was no memory for it */
+    }
+    if (lease == NULL) {
+        refuse_unknown(r, session);
+        return;
+    }
+    if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
+        vxc_audit_refused(caller, r->kind, session, VXC_ESECRET,
+                          "cannot resume the session: wrong session secret");
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
+        return;
+    }
+    if (!permit_resume(r, lease)) {
+        return;
+    }
+    if (lease->expiring || vxc_lease_supersedes(lease, caller)) {
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        lease->expiring ? "the session is about to expire; retry later"
+                                        : "the session may have been resumed on a newer "
+                                          "connection; reconnect and retry");
+        return;
+    }
+    cut_others(lease, caller);
+    if (is_unsettled(lease, caller)) {
+        vxc_lease_forget_review(lease);
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        "writes by the session's previous user are still in flight; retry later");
+        return;
+    }
+    resync = caller->lease != lease; /* the connection that has the session has missed nothing */
+    take_over(lease, caller);
+    lease->grace = r->grace;
+    resync = resync && (lease->skips_replay || !may_replay(caller, lease, last_index) ||
+                        vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
+    if (resync) {
+        lease->skips_replay = false;
+        struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RESYNC);
+        m.event_resync.index = vxc_fsm_applied_index(g->options.fsm);
+        vxc_reply_message(caller, 0, VXC_FRAME_EVENT, &m);
+    }
+    (void)vxc_fsm_session(g->options.fsm, session,
+                          &view); /* still there: nothing was applied since */
+    answer_session(caller, r->request_id, &view, true, resync);
+}
+
+void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
+{
+    int rv = vxc_gateway_serves(r->caller->gateway);
+
+    if (m->kind == VXC_KIND_HELLO && (m->hello.version_min > VXC_PROTOCOL_VERSION ||
+                                      m->hello.version_max < VXC_PROTOCOL_VERSION)) {
+        /* in its turn; then the connection is cut */
+        vxc_pending_refuse(r, VXC_EVERSION, "this node supports only protocol version 1");
+    } else if (rv != 0 && m->kind != VXC_KIND_HELLO &&
+               (rv == VXC_EBUSY || m->kind != VXC_KIND_USE_NAMESPACE)) {
+        vxc_pending_refuse(r, rv, NULL);
+    } else if (m->kind == VXC_KIND_HELLO) {
+        if (r->caller->lease == NULL) { /* the form of a session's events does not change */
+            r->caller->features = m->hello.features & VXC_FEATURES;
+            vxc_renewal_track(r->caller);
+        }
+        r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
+        vxc_identity_hello(r->caller, m->hello.token);
+        vxc_audit_hello(r->caller, m);
+        vxc_reach_on_hello(r->caller, &m->hello);
+        vxc_connection_stats_on_hello(&r->caller->stats, r->caller->conn, &m->hello);
+        if ((m->hello.features & VXC_FEATURE_RESUME) != 0) {
+            vxc_leases_on_announcement(r->caller);
+        }
+        enter_namespace(r, m->hello.namespace_name);
+    } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
+        enter_namespace(r, m->use_namespace.namespace_name);
+        if (r->state == VXC_PENDING_REFUSED && r->code == VXC_EDENIED) {
+            vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));
+        }
+    } else if (m->kind == VXC_KIND_SESSION_OPEN) {
+        open_session(r, &m->session_open);
+    } else {
+        resume_session(r, &m->session_resume);
+    }
+}
+
+bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
+{
+    struct vxc_caller *caller = r->caller;
+    struct vxc_gateway *g = caller->gateway;
+    struct vxc_session_view view;
+
+    switch (r->kind) {
+    case VXC_KIND_HELLO:
+    case VXC_KIND_USE_NAMESPACE:
+    case VXC_KIND_SESSION_OPEN:
+    case VXC_KIND_SESSION_RESUME:
+        break;
+    default:
+        if (vxc_membership_is_change(r->kind)) {
+            return vxc_membership_result(r, result);
+        }
+        if (result->replayed && !may_see_history(caller, caller->last_session)) {
+            vxc_reply_error(
+                caller, r->kind, r->request_id, VXC_EDENIED,
+                "the cached result of this request belongs to the user who opened the session");
+        } else {
+            vxc_reply_result(caller, r, result);
+        }
+        return false;
+    }
+    if (result->code != 0) {
+        vxc_reply_error(caller, r->kind, r->request_id, result->code, result->text);
+    } else if (r->kind == VXC_KIND_SESSION_OPEN) {
+        struct vxc_lease *lease = vxc_lease_find(g, result->token);
+        int rv = vxc_fsm_session(g->options.fsm, result->token, &view);
+
+        if (lease == NULL || rv != 0) {
+            vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, NULL);
+        } else {
+            take_over(lease, caller);
+            lease->grace = r->grace;
+            answer_session(caller, r->request_id, &view, false, false);
+        }
+    } else if (r->kind == VXC_KIND_SESSION_RESUME) {
+        vxc_session_resumed(r);
+    } else {
+        caller->namespace_id = (uint64_t)result->number;
+        vxc_free(caller->namespace_name);
+        caller->namespace_name = NULL;
+        caller->levels = vxc_levels_at(caller, caller->namespace_id);
+        answer_namespace(caller, r, result->index);
+    }
+    return false;
+}

@@ -1,0 +1,242 @@
+#define _GNU_SOURCE /* pthread_setname_np */
+#include "net/handshake_worker.h"
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/planted.h"
+#include "base/system/thread.h"
+
+#include <pthread.h>
+
+TAILQ_HEAD(shakes, vxc_shake);
+
+struct vxc_shaker {
+    struct vxc_shaker_hooks hooks;
+    uv_async_t back; /* steps are done */
+    pthread_t thread;
+    struct shakes waiting[SHAKE_PRIORITIES]; /* of the loop */
+    unsigned working[SHAKE_PRIORITIES];      /* with the thread, or done but not seen yet */
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    /* under the lock: */
+    struct shakes given[SHAKE_PRIORITIES];
+    bool member_was_last; /* of the new handshakes */
+    struct shakes done;
+    bool ends;
+};
+
+static void free_shake(struct vxc_shake *shake)
+{
+    vxc_tls_stream_free(shake->stream);
+    vxc_buffer_free(&shake->in);
+    vxc_buffer_free(&shake->out);
+    vxc_free(shake);
+}
+
+/* ---- the thread ---- */
+
+static void take_step(struct vxc_shake *shake)
+{
+    struct vxc_slice in = vxc_buffer_slice(&shake->in);
+
+    shake->code = vxc_tls_shake(shake->stream, &in, &shake->out, &shake->err);
+    shake->used = shake->in.size - in.size;
+}
+
+static struct vxc_shake *choose(struct vxc_shaker *shaker)
+{
+    struct vxc_shake *begun = TAILQ_FIRST(&shaker->given[SHAKE_BEGUN]);
+    struct vxc_shake *member = TAILQ_FIRST(&shaker->given[SHAKE_MEMBER]);
+    struct vxc_shake *client = TAILQ_FIRST(&shaker->given[SHAKE_CLIENT]);
+
+    if (begun != NULL && !(VXC_PLANTED(handshake_queued_twice) && client != NULL)) {
+        return begun;
+    }
+    shaker->member_was_last = member != NULL && (client == NULL || !shaker->member_was_last);
+    return shaker->member_was_last ? member : client;
+}
+
+static void *run(void *data)
+{
+    struct vxc_shaker *shaker = data;
+    struct vxc_shake *shake;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-tls"); /* for people who look at threads */
+    (void)pthread_mutex_lock(&shaker->lock);
+    while (!shaker->ends) {
+        shake = choose(shaker);
+        if (shake == NULL) {
+            (void)pthread_cond_wait(&shaker->changed, &shaker->lock);
+            continue;
+        }
+        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
+        shake->is_taken = true;
+        (void)pthread_mutex_unlock(&shaker->lock);
+        take_step(shake);
+        (void)pthread_mutex_lock(&shaker->lock);
+        TAILQ_INSERT_TAIL(&shaker->done, shake, link);
+        (void)uv_async_send(&shaker->back); /* fails on a closing handle only */
+    }
+    (void)pthread_mutex_unlock(&shaker->lock);
+    return NULL;
+}
+
+/* ---- the loop ---- */
+
+/* Gives the thread as many steps of this priority as it may have. */
+static void give(struct vxc_shaker *shaker, enum vxc_shake_priority priority)
+{
+    struct shakes *waiting = &shaker->waiting[priority];
+    struct vxc_shake *shake;
+
+    while (shaker->working[priority] < VXC_TLS_JOBS_MAX && (shake = TAILQ_FIRST(waiting)) != NULL) {
+        TAILQ_REMOVE(waiting, shake, link);
+        shake->place = SHAKE_IDLE;
+        if (!shaker->hooks.on_begin(shaker->hooks.data, shake)) {
+            continue;
+        }
+        shake->place = SHAKE_WORKS;
+        shaker->working[priority]++;
+        (void)pthread_mutex_lock(&shaker->lock);
+        shake->is_taken = false;
+        TAILQ_INSERT_TAIL(&shaker->given[priority], shake, link);
+        (void)pthread_cond_signal(&shaker->changed);
+        (void)pthread_mutex_unlock(&shaker->lock);
+    }
+}
+
+/* Takes a step back from the thread. False: it is running or done. */
+static bool recall(struct vxc_shaker *shaker, struct vxc_shake *shake)
+{
+    (void)pthread_mutex_lock(&shaker->lock);
+    const bool is_recalled = !shake->is_taken && !VXC_PLANTED(handshake_of_closed_connection);
+
+    if (is_recalled) {
+        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
+        shaker->working[shake->priority]--;
+        if (!shaker->ends) {
+            (void)uv_async_send(&shaker->back); /* a waiting step can have its place */
+        }
+    }
+    (void)pthread_mutex_unlock(&shaker->lock);
+    return is_recalled;
+}
+
+static void on_back(uv_async_t *async)
+{
+    struct vxc_shaker *shaker = async->data;
+    struct vxc_shake *shake;
+
+    for (;;) {
+        (void)pthread_mutex_lock(&shaker->lock);
+        shake = TAILQ_FIRST(&shaker->done);
+        if (shake != NULL) {
+            TAILQ_REMOVE(&shaker->done, shake, link);
+        }
+        (void)pthread_mutex_unlock(&shaker->lock);
+        if (shake == NULL) {
+            break;
+        }
+        shaker->working[shake->priority]--;
+        shake->priority = SHAKE_BEGUN;
+        shake->place = SHAKE_IDLE;
+        if (shake->conn == NULL) {
+            free_shake(shake);
+        } else {
+            shaker->hooks.on_step(shaker->hooks.data, shake);
+        }
+    }
+    for (enum vxc_shake_priority priority = 0; priority < SHAKE_PRIORITIES; priority++) {
+        give(shaker, priority);
+    }
+}
+
+void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake)
+{
+    vxc_check(shake->place == SHAKE_IDLE);
+    shake->place = SHAKE_WAITS;
+    TAILQ_INSERT_TAIL(&shaker->waiting[shake->priority], shake, link);
+    /* From the loop, never from inside the call: the connection may be closed by it. */
+    (void)uv_async_send(&shaker->back);
+}
+
+void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake)
+{
+    shake->conn = NULL;
+    if (shake->place == SHAKE_WORKS && !recall(shaker, shake)) {
+        return;
+    }
+    if (shake->place == SHAKE_WAITS) {
+        TAILQ_REMOVE(&shaker->waiting[shake->priority], shake, link);
+    }
+    free_shake(shake);
+}
+
+/* ---- birth and death ---- */
+
+int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks, struct vxc_shaker **out,
+                     struct vxc_error *err)
+{
+    struct vxc_shaker *shaker = vxc_calloc(1, sizeof *shaker);
+    int rv;
+
+    if (shaker == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
+    }
+    shaker->hooks = *hooks;
+    for (size_t i = 0; i < SHAKE_PRIORITIES; i++) {
+        TAILQ_INIT(&shaker->waiting[i]);
+        TAILQ_INIT(&shaker->given[i]);
+    }
+    TAILQ_INIT(&shaker->done);
+    vxc_check(pthread_mutex_init(&shaker->lock, NULL) == 0);
+    vxc_check(pthread_cond_init(&shaker->changed, NULL) == 0);
+    rv = vxc_thread_create(&shaker->thread, run, shaker);
+    if (rv != 0) {
+        vxc_free(shaker);
+        return vxc_error_set(err, vxc_error_from_errno(rv),
+                             "TLS: cannot start the handshake thread");
+    }
+    vxc_check(uv_async_init(loop, &shaker->back, on_back) == 0); /* the loop has its own already */
+    shaker->back.data = shaker;
+    *out = shaker;
+    return 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct vxc_shaker *shaker = handle->data;
+
+    shaker->hooks.on_closed(shaker->hooks.data);
+}
+
+void vxc_shaker_end(struct vxc_shaker *shaker)
+{
+    (void)pthread_mutex_lock(&shaker->lock);
+    shaker->ends = true;
+    (void)pthread_cond_signal(&shaker->changed);
+    (void)pthread_mutex_unlock(&shaker->lock);
+    (void)pthread_join(shaker->thread, NULL);
+    uv_close((uv_handle_t *)&shaker->back, on_closed);
+}
+
+static void free_all(struct shakes *list)
+{
+    struct vxc_shake *shake;
+
+    while ((shake = TAILQ_FIRST(list)) != NULL) {
+        TAILQ_REMOVE(list, shake, link);
+        free_shake(shake);
+    }
+}
+
+void vxc_shaker_free(struct vxc_shaker *shaker)
+{
+    if (shaker != NULL) {
+        free_all(&shaker->done); /* their connections have closed */
+        (void)pthread_cond_destroy(&shaker->changed);
+        (void)pthread_mutex_destroy(&shaker->lock);
+        vxc_free(shaker);
+    }
+}

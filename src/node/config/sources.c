@@ -1,0 +1,231 @@
+/* Who has given a value for an option: a flag, the environment, the file; the highest rank
+ * counts. */
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/text/endpoint.h"
+#include "node/config/internal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* What programs that embed a node may call these in their environment. */
+static const struct {
+    const char *name;
+    const char *variable;
+} short_names[] = {{"node-id", "NODE_ID"}, {"host", "CLUSTER_HOST"}, {"port", "CLUSTER_PORT"}};
+
+static const char *short_name(const struct vxc_option *o)
+{
+    for (size_t i = 0; i < sizeof short_names / sizeof short_names[0]; i++) {
+        if (strcmp(short_names[i].name, o->name) == 0) {
+            return short_names[i].variable;
+        }
+    }
+    return NULL;
+}
+
+void vxc_given_note(struct vxc_given *given, const struct vxc_option *o, enum vxc_given_rank rank,
+                    const char *value)
+{
+    const size_t at = (size_t)(o - vxc_option_table);
+
+    if (rank >= given->of[at].rank) {
+        given->of[at].rank = rank;
+        given->of[at].value = value;
+    }
+}
+
+void vxc_given_note_line(struct vxc_given *given, const struct vxc_option *o, unsigned line,
+                         const char *value)
+{
+    vxc_given_note(given, o, BY_FILE, value);
+    if (given->of[o - vxc_option_table].rank == BY_FILE) {
+        given->of[o - vxc_option_table].line = line;
+    }
+}
+
+/* Beside a service that is called vertx-cluster Kubernetes sets
+ * VERTX_CLUSTER_PORT=tcp://10.0.0.1:7400 in all containers. Nobody has chosen that, so any value
+ * that somebody has chosen counts more. */
+static bool is_service_link(const struct vxc_option *o, const char *value)
+{
+    return strcmp(o->name, "port") == 0 && strstr(value, "://") != NULL;
+}
+
+/* A block of text in YAML ends with a newline, which comes along into the variable. */
+static const char *without_line_end(const char *value, char **copy)
+{
+    size_t size = strlen(value);
+
+    while (size > 0 && (value[size - 1] == '\n' || value[size - 1] == '\r')) {
+        size--;
+    }
+    if (value[size] != '\0' && (*copy = vxc_strdup(value)) != NULL) {
+        (*copy)[size] = '\0';
+        return *copy;
+    }
+    return value;
+}
+
+void vxc_given_note_environment(struct vxc_given *given, bool embedded)
+{
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+        const char *other = embedded ? short_name(o) : NULL;
+        const char *value;
+        char name[64];
+
+        if ((o->traits & NO_VARIABLE) != 0) {
+            continue;
+        }
+        vxc_option_variable(o, name);
+        value = getenv(name);
+        if (other != NULL && getenv(other) != NULL &&
+            (value == NULL || (is_service_link(o, value) && !is_service_link(o, getenv(other))))) {
+            value = getenv(other);
+            given->of[i].variable = other;
+        }
+        if (value != NULL) {
+            value = embedded ? value : without_line_end(value, &given->of[i].copy);
+            vxc_given_note(given, o, is_service_link(o, value) ? BY_SERVICE_LINK : BY_ENVIRONMENT,
+                           value);
+        }
+    }
+}
+
+void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
+                      char text[VXC_ERROR_TEXT_MAX])
+{
+    const size_t at = (size_t)(o - vxc_option_table);
+
+    switch (given->of[at].rank) {
+    case NOWHERE:
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "default");
+        break;
+    case BY_FLAG:
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "--%s", o->name);
+        break;
+    case BY_PROGRAM:
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "option %s", o->name);
+        break;
+    case BY_FILE:
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s:%u", given->path, given->of[at].line);
+        break;
+    case BY_ENVIRONMENT:
+    case BY_SERVICE_LINK:
+        vxc_option_variable(o, text);
+        if (given->of[at].variable != NULL) {
+            (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s", given->of[at].variable);
+        }
+        break;
+    }
+}
+
+int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
+                    struct vxc_config *config, struct vxc_error *err)
+{
+    const size_t at = (size_t)(o - vxc_option_table);
+    const char *value = given->of[at].value;
+    char where[VXC_ERROR_TEXT_MAX];
+
+    if (given->of[at].rank == NOWHERE) {
+        return 0;
+    }
+    if (given->of[at].rank == BY_FILE) {
+        (void)snprintf(where, sizeof where, "%s:%u: %s", given->path, given->of[at].line, o->name);
+    } else {
+        vxc_given_origin(given, o, where);
+    }
+    if (given->of[at].rank == BY_SERVICE_LINK) {
+        if (config->port != 0) {
+            return 0; /* an explicit port takes precedence */
+        }
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s: \"%.100s\" is not a number from %" PRIu64 " to %" PRIu64
+                             "; Kubernetes sets this variable for a service of the same name: pass "
+                             "--%s, or set enableServiceLinks: false on the pod",
+                             where, value, o->low, o->high, o->name);
+    }
+    config->given_by[at] = (uint8_t)given->of[at].rank;
+    config->lacks_unit[at] = value[strspn(value, "0123456789")] == '\0';
+    return vxc_option_set(config, o, where, value, err);
+}
+
+void vxc_given_free(struct vxc_given *given)
+{
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        vxc_free(given->of[i].copy);
+    }
+}
+
+/* ---- several of them together ---- */
+
+enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name)
+{
+    return given->of[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
+}
+
+/* A cluster is either begun or joined: the one of higher rank says which. */
+static void choose_cluster(struct vxc_given *given)
+{
+    const size_t initial =
+        (size_t)(vxc_option_find("initial-cluster", sizeof "initial-cluster" - 1) -
+                 vxc_option_table);
+    const size_t join = (size_t)(vxc_option_find("join", sizeof "join" - 1) - vxc_option_table);
+
+    if (given->of[initial].rank != given->of[join].rank) {
+        const size_t lower = given->of[initial].rank < given->of[join].rank ? initial : join;
+        const size_t higher = lower == initial ? join : initial;
+
+        if (given->of[higher].value[0] != '\0') {
+            given->of[lower].rank = NOWHERE;
+        }
+    }
+}
+
+enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name)
+{
+    return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
+}
+
+/* A file may accept clear text on an address off loopback, for a host that somebody has chosen:
+ * there or by a flag. VXC_EINVAL: a variable of the environment has chosen it. */
+static int check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
+                            struct vxc_error *err)
+{
+    if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
+        vxc_config_source(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
+        strcmp(config->host, config->accept_plaintext_on) != 0) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "VERTX_CLUSTER_HOST: refusing to listen on %s: the configuration file "
+                         "allows plaintext there, but the address must not come from an "
+                         "environment variable; set host = %s in %s, or pass --host %s",
+                         config->host, config->host, given->path != NULL ? given->path : "the file",
+                         config->host);
+}
+
+int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
+{
+    int rv = 0;
+
+    choose_cluster(given);
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
+        if (rv != 0) { /* a collector continues with the default */
+            given->of[i].rank = NOWHERE;
+            config->given_by[i] = NOWHERE;
+        }
+        rv = vxc_config_collect(given->collector, NULL, rv, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_config_source(config, "heartbeat") == NOWHERE) {
+        config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
+        vxc_config_fit_heartbeat(config);
+    }
+    return vxc_config_collect(given->collector, NULL, check_acceptance(given, config, err), err);
+}

@@ -1,0 +1,260 @@
+/* The look: what a running node has to show for the judgement of health.c. */
+#include "node/health/internal.h"
+
+#include "base/limits.h"
+#include "base/system/memory_usage.h"
+#include "consensus/policy/retention.h"
+#include "gateway/auth/limit.h"
+#include "node/node_internal.h"
+#include "node/site.h"
+#include "storage/disk/volume.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+struct vxc_health_volume vxc_health_volume(const struct vxc_node *n)
+{
+    struct statvfs fs;
+
+    if (statvfs(n->identity.path, &fs) != 0) {
+        return (struct vxc_health_volume){0};
+    }
+    return (struct vxc_health_volume){
+        .free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize +
+                      (vxc_node_has_replica(n) ? vxc_replica_reclaimable_log_bytes(n->replica) : 0),
+        .total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize};
+}
+
+void vxc_health_end(struct vxc_node *n)
+{
+    vxc_health_free(n->health);
+    n->health = NULL;
+}
+
+/* ---- what there is to see ---- */
+
+static void look_at_log(const struct vxc_node *n, struct vxc_health_sight *s)
+{
+    struct vxc_log_stats log;
+
+    vxc_log_stats(n->log, &log);
+    s->flush_us = log.flush_us_recent;
+    s->no_space = log.no_space;
+    s->lacks_total = log.lacks_total;
+    s->lack = log.lack != 0 ? log.lack : VXC_ENOSPC;
+}
+
+/* Snapshots and verification run on other threads, so their reads do not count. */
+static struct vxc_health_paging sample_paging(const struct vxc_node *n, int storage_thread)
+{
+    struct vxc_table_stats table;
+
+    vxc_table_stats(n->table, &table);
+    return (struct vxc_health_paging){
+        .reads_total = table.stalls_total + vxc_machine_major_faults(storage_thread),
+        .stalled_us_total = table.stalled_us_total,
+        .resident_bytes = vxc_machine_memory_mapped(),
+    };
+}
+
+static void look_at_state(const struct vxc_node *n, const struct vxc_health *health,
+                          uint64_t now_ms, struct vxc_health_sight *s)
+{
+    struct vxc_store_condition store;
+
+    vxc_store_condition(n->store, &store);
+    s->no_space = s->no_space || store.no_space;
+    s->lacks_total += store.lacks_total;
+    if (n->table != NULL) {
+        s->paging = sample_paging(n, store.thread_id);
+    }
+    s->reader_pid = store.reader.pid;
+    s->reader_state = store.reader.txnid;
+    if (vxc_health_wants_pinned(health, s->reader_pid, s->reader_state, now_ms)) {
+        struct vxc_store_stats stats;
+
+        vxc_store_stats(n->store, &stats);
+        s->pinned_bytes = stats.pinned_by_pid == s->reader_pid ? stats.pinned_bytes : 0;
+    }
+}
+
+/* Those of the status at whose end something is refused. Others are full as soon as there is work,
+ * for they make it wait. */
+static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_status *replica,
+                           struct vxc_health_sight *s)
+{
+    struct vxc_fsm_stats state;
+
+    vxc_fsm_stats(n->fsm, &state);
+    s->bounds[0] = (struct vxc_health_bound){"connections", vxc_listener_count(n->listener),
+                                             n->options.connections_max};
+    s->bounds[1] = (struct vxc_health_bound){"sessions", state.sessions, VXC_SESSIONS_MAX};
+    s->bounds[2] = (struct vxc_health_bound){"quota", state.quota_bytes_used,
+                                             n->options.state_quota_mib * VXC_MIB};
+    s->bounds[3] =
+        (struct vxc_health_bound){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
+}
+
+static void keep_fullest(void *data, const struct vxc_limit_view *view)
+{
+    struct vxc_health_bound *b = data;
+
+    if ((double)view->used * (double)b->limit >= (double)b->used * (double)view->limit) {
+        *b = (struct vxc_health_bound){vxc_resource_name(view->resource), view->used, view->limit};
+    }
+}
+
+/* On the primary. */
+static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_status *replica,
+                           struct vxc_health_sight *s)
+{
+    s->commit_index = replica->commit_index;
+    s->has_uncommitted = replica->last_index > replica->commit_index;
+    s->writes_wait =
+        !vxc_replica_is_ready(n->replica) ||
+        vxc_admission_waits(vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES));
+    vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
+}
+
+static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
+                          uint32_t member_count, struct vxc_health_sight *s)
+{
+    struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_node_sites(n, members, member_count, sites);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (sites[i].voters == 0) {
+            s->sites[s->site_count++] = (struct vxc_health_site){sites[i].name, sites[i].lag_ms};
+        }
+    }
+}
+
+/* A primary is answered by every member. Others hear each other only by being connected. */
+static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_replica_members(n->replica, members);
+    const bool primary = vxc_replica_is_primary(n->replica);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id != n->options.node_id) {
+            s->members[s->member_count++] = (struct vxc_health_member){
+                .id = members[i].id,
+                .match_index = members[i].match_index,
+                .lag_ms = members[i].lag_ms,
+                .is_voter = members[i].role == VXC_MEMBER_VOTER,
+                .site = vxc_cluster_site(n->cluster, members[i].id),
+                .absent = !vxc_cluster_is_connected(n->cluster, members[i].id) ||
+                          (primary && members[i].heard_ms > n->options.election_timeout_ms)};
+        }
+    }
+    if (primary) {
+        look_at_sites(n, members, count, s);
+    }
+}
+
+/* The program of a process that can be seen from here. */
+static void name_program(int pid, char *name, int size)
+{
+    char path[64];
+    FILE *file;
+
+    (void)snprintf(name, (size_t)size, "%s", pid == 0 ? "in another container" : "");
+    (void)snprintf(path, sizeof path, "/proc/%d/comm", pid);
+    file = fopen(path, "re");
+    if (file != NULL) {
+        if (fgets(name, size, file) != NULL) {
+            name[strcspn(name, "\n\"")] = '\0';
+        }
+        (void)fclose(file); /* opened for reading */
+    }
+}
+
+static void look(void *data)
+{
+    struct vxc_node *n = data;
+    struct vxc_health *health = n->health;
+    struct vxc_health_sight sight = {.data = n->options.data, .reader_name = ""};
+    const uint64_t now_ms = vxc_clock_ms(n->clock);
+    char program[32];
+
+    if (health == NULL || !vxc_node_is_started(n)) {
+        return; /* it is starting, or being freed */
+    }
+    /* Other file systems may hang, or renumber their files. */
+    if (health->is_disk_local && vxc_identity_is_displaced(&n->identity)) {
+        n->is_displaced = true;
+        vxc_loop_wake(n->loop);
+        return;
+    }
+    look_at_log(n, &sight);
+    if (n->store != NULL) {
+        look_at_state(n, health, now_ms, &sight);
+    }
+    if (vxc_node_has_replica(n)) {
+        struct vxc_replica_status replica;
+
+        vxc_replica_status(n->replica, &replica);
+        look_at_members(n, &sight);
+        look_at_bounds(n, &replica, &sight);
+        sight.no_space = sight.no_space || replica.no_space;
+        sight.is_limited_by_map = replica.is_limited_by_map;
+        sight.lacks_total += replica.lacks_total;
+        sight.state_stalled_ms = replica.state_stalled_ms;
+        sight.primary_id = replica.primary_id;
+        sight.leaderless = sight.member_count > 0 && replica.primary_id == 0;
+        if (vxc_replica_is_primary(n->replica)) {
+            look_at_writes(n, &replica, &sight);
+        }
+    }
+    sight.wall_ahead_ms = (int64_t)(n->clock->wall_us(n->clock->data) / 1000 - now_ms);
+    if (sight.pinned_bytes > 0) {
+        sight.reader_process = vxc_store_reader_process(n->store, sight.reader_pid);
+        name_program(sight.reader_process, program, sizeof program);
+        sight.reader_name = program;
+    }
+    if (health->is_disk_local || sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
+        const struct vxc_health_volume volume = vxc_health_volume(n);
+
+        sight.free_bytes = volume.free_bytes;
+        sight.volume_bytes = health->is_disk_local ? volume.total_bytes : 0;
+    }
+    vxc_health_judge(health, &sight, now_ms);
+}
+
+/* Once: it does not change while the node runs. True: it is a disk of this machine. */
+static bool judge_volume(const struct vxc_node *n)
+{
+    char type[VXC_VOLUME_TYPE_SIZE];
+    const int folder = open(n->identity.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_local;
+
+    if (folder < 0) {
+        return false;
+    }
+    is_local = vxc_volume_of(folder, type) == VXC_VOLUME_LOCAL;
+    if (!is_local) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_DISK_NOT_LOCAL,
+                         "data=\"%s\" type=%s; this type of file system can lose writes or hang: "
+                         "use a local disk",
+                         n->options.data, type);
+    }
+    (void)close(folder); /* opened for reading */
+    return is_local;
+}
+
+int vxc_health_begin(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv = VXC_ENOMEM;
+
+    n->health = vxc_health_create(&n->logger);
+    if (n->health != NULL) {
+        n->health->is_disk_local = judge_volume(n);
+        rv = vxc_loop_every(n->loop, VXC_HEALTH_LOOK_MS, look, n);
+    }
+    return rv == 0 ? 0
+                   : vxc_error_set(err, rv, "cannot start the disk monitor: %s", vxc_strerror(rv));
+}

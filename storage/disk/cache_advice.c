@@ -1,0 +1,58 @@
+#include "storage/disk/cache_advice.h"
+
+#include "base/minmax.h"
+
+#include <fcntl.h>
+#include <stdbool.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum {
+    ADVICE_BYTES_MIN = 128 * 1024, /* that one MADV_WILLNEED reads, with Linux's default settings */
+    PAGE_BYTES_MIN = 4096,
+};
+
+static bool is_cached(uintptr_t at, size_t size, size_t page_size)
+{
+    unsigned char pages[VXC_PREFETCH_REQUEST_BYTES_MAX / PAGE_BYTES_MIN];
+    unsigned all = 1;
+
+    if (mincore((void *)at, size, pages) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i * page_size < size; i++) {
+        all &= pages[i];
+    }
+    return all != 0;
+}
+
+/* The kernel truncates the advice to a size that depends on the device. If the first call covers
+ * the range, the others read nothing. */
+static void request(uintptr_t at, size_t size)
+{
+    for (size_t done = 0; done < size; done += ADVICE_BYTES_MIN) {
+        (void)madvise((void *)(at + done), size - done, MADV_WILLNEED); /* advice only */
+    }
+}
+
+void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size)
+{
+    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in request() */
+        (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(size - done), POSIX_FADV_WILLNEED);
+    }
+}
+
+void vxc_prefetch(const void *address, size_t size)
+{
+    const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
+    const uintptr_t end = (uintptr_t)address + size;
+
+    for (uintptr_t at = (uintptr_t)address & ~(page_size - 1); at < end;
+         at += VXC_PREFETCH_REQUEST_BYTES_MAX) {
+        const size_t part = (size_t)vxc_min_u64(end - at, VXC_PREFETCH_REQUEST_BYTES_MAX);
+
+        if (!is_cached(at, part, page_size)) {
+            request(at, part);
+        }
+    }
+}

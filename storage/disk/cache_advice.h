@@ -1,0 +1,15 @@
+/* Reading parts of a file into the page cache before they are needed.
+ * This is only advice: nothing waits or fails. */
+#ifndef VXC_STORAGE_DISK_CACHE_ADVICE_H
+#define VXC_STORAGE_DISK_CACHE_ADVICE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum { VXC_PREFETCH_REQUEST_BYTES_MAX = 1024 * 1024 }; /* larger requests are no faster */
+
+/* Starts to read the uncached pages of a range, in large requests. */
+void vxc_prefetch(const void *address, size_t size);
+void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size);
+
+#endif

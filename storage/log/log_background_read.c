@@ -1,0 +1,221 @@
+/* Background reads, so that the loop does not wait for the disk while a peer catches up.
+ *
+ * Segments bypass the page cache, so the kernel cannot read ahead. A thread reads a range of
+ * durable units into a window instead, and log_read.c copies from there. It is not the thread that
+ * prepares segments, because writes wait for that one. */
+#include "storage/log/log_internal.h"
+
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "storage/disk/disk.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    WINDOWS = 16,             /* one for each member that may be reading */
+    WINDOW_SIZE = 512 * 1024, /* bytes: about a millisecond of work for the loop */
+    WINDOW_IDLE_MS = 1000,    /* after the last prefetch, all memory is released */
+};
+
+struct window {
+    struct vxc_log_job job;
+    uint64_t first_index, end_index; /* it holds [first, end); both 0 = nothing */
+    uint64_t used;                   /* the value of `calls` at its last use */
+    bool is_reading;
+
+    /* the thread's while is_reading */
+    int folder;
+    char name[VXC_LOG_SEGMENT_NAME_SIZE];
+    uint64_t segment, offset, size;
+    uint8_t *bytes; /* NULL: the read has failed */
+};
+
+struct log_prefetch {
+    struct vxc_log_keeper *reader;
+    struct window windows[WINDOWS];
+    uint64_t calls;
+    uint64_t idle_calls, idle_since_ms;
+};
+
+static void read_window(struct vxc_log_job *job)
+{
+    struct window *w = job->data;
+    int fd = -1;
+
+    vxc_disk_memory_free(w->bytes);
+    w->bytes = vxc_disk_memory((size_t)w->size);
+    if (w->bytes != NULL && (vxc_disk_open_block(w->folder, w->name, O_RDONLY, &fd) != 0 ||
+                             vxc_disk_read(fd, w->offset, w->bytes, (size_t)w->size) != 0)) {
+        vxc_disk_memory_free(w->bytes); /* vxc_log_get() repeats the read and reports the error */
+        w->bytes = NULL;
+    }
+    if (fd >= 0) {
+        (void)close(fd); /* opened for reading */
+    }
+}
+
+static void window_is_read(struct vxc_log_job *job)
+{
+    struct window *w = job->data;
+
+    w->is_reading = false;
+}
+
+/* The offset in the segment below which all units are durable. */
+static uint64_t durable_end(const struct vxc_log *log, const struct log_segment *segment)
+{
+    for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
+        if (log_unit_at(log, i)->segment == segment) {
+            return log_unit_at(log, i)->write.offset;
+        }
+    }
+    return segment->offset;
+}
+
+/* Covers the entries from one place of the index to a later one, or to the end of the segment. */
+static void plan_window(const struct vxc_log *log, uint64_t index, struct window *w)
+{
+    const struct vxc_log_place *from = vxc_log_index_find(&log->index, index);
+    const struct vxc_log_place *end = log->index.places + log->index.place_count;
+    const struct log_segment *segment = log->segments[from->segment - log->segments[0]->number];
+    const struct vxc_log_place *to = from + 1;
+    uint64_t end_offset = durable_end(log, segment);
+
+    while (to < end && to->segment == from->segment && to->offset - from->offset < WINDOW_SIZE) {
+        to++;
+    }
+    if (to < end && to->segment == from->segment) {
+        end_offset = vxc_min_u64(end_offset, to->offset);
+    }
+    w->first_index = from->index;
+    w->end_index = vxc_min_u64(to < end ? to->index : UINT64_MAX, log->durable_index + 1);
+    w->folder = log->folder;
+    memcpy(w->name, segment->name, sizeof w->name);
+    w->segment = segment->number;
+    w->offset = from->offset;
+    w->size = end_offset - from->offset;
+}
+
+/* The window that a sequential reader has just finished, or else the least recently used one. */
+static struct window *reusable_window(struct log_prefetch *p, uint64_t index)
+{
+    struct window *oldest = NULL;
+
+    for (struct window *w = p->windows; w < p->windows + WINDOWS; w++) {
+        if (w->is_reading) {
+            continue;
+        }
+        if (w->end_index == index) {
+            return w;
+        }
+        oldest = oldest == NULL || w->used < oldest->used ? w : oldest;
+    }
+    return oldest;
+}
+
+static bool start_prefetch(struct vxc_log *log)
+{
+    log->prefetch = vxc_calloc(1, sizeof *log->prefetch);
+    if (log->prefetch != NULL) {
+        log->prefetch->reader = vxc_log_keeper_create(log->device->event_fd);
+        if (log->prefetch->reader == NULL) {
+            log_prefetch_deinit(log);
+        }
+    }
+    return log->prefetch != NULL;
+}
+
+bool vxc_log_prefetch(struct vxc_log *log, uint64_t index)
+{
+    struct log_prefetch *p;
+    struct window *w;
+
+    if (log->read_only || index < log->first_index || index > log->durable_index ||
+        log_unit_find(log, index) != NULL || (log->prefetch == NULL && !start_prefetch(log))) {
+        return true;
+    }
+    p = log->prefetch;
+    p->calls++;
+    for (w = p->windows; w < p->windows + WINDOWS; w++) {
+        if (w->first_index <= index && index < w->end_index) {
+            if (w->is_reading) {
+                vxc_log_keeper_collect(p->reader);
+            }
+            w->used = p->calls;
+            return !w->is_reading;
+        }
+    }
+    vxc_log_keeper_collect(p->reader);
+    w = reusable_window(p, index);
+    if (w == NULL) {
+        return false;
+    }
+    plan_window(log, index, w);
+    w->job = (struct vxc_log_job){.run = read_window, .done = window_is_read, .data = w};
+    w->used = p->calls;
+    w->is_reading = true;
+    vxc_log_keeper_submit(p->reader, &w->job);
+    if (log->device->event_fd < 0) { /* there is no thread */
+        vxc_log_keeper_collect(p->reader);
+    }
+    return !w->is_reading;
+}
+
+const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, uint64_t offset,
+                                 size_t size)
+{
+    for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
+        const struct window *w = &log->prefetch->windows[i];
+
+        if (!w->is_reading && w->end_index != 0 && w->bytes != NULL && w->segment == segment &&
+            w->offset <= offset && offset + size <= w->offset + w->size) {
+            return w->bytes + (offset - w->offset);
+        }
+    }
+    return NULL;
+}
+
+void log_prefetch_reset(struct vxc_log *log)
+{
+    for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
+        log->prefetch->windows[i].first_index = log->prefetch->windows[i].end_index = 0;
+    }
+}
+
+void log_prefetch_expire(struct vxc_log *log, uint64_t now_ms)
+{
+    struct log_prefetch *p = log->prefetch;
+
+    if (p == NULL) {
+        return;
+    }
+    if (p->idle_calls != p->calls) {
+        p->idle_calls = p->calls;
+        p->idle_since_ms = now_ms;
+    }
+    if (now_ms - p->idle_since_ms < WINDOW_IDLE_MS) {
+        return;
+    }
+    vxc_log_keeper_collect(p->reader);
+    for (size_t i = 0; i < WINDOWS; i++) {
+        if (p->windows[i].is_reading) {
+            return;
+        }
+    }
+    log_prefetch_deinit(log);
+}
+
+void log_prefetch_deinit(struct vxc_log *log)
+{
+    if (log->prefetch == NULL) {
+        return;
+    }
+    vxc_log_keeper_free(log->prefetch->reader);
+    for (size_t i = 0; i < WINDOWS; i++) {
+        vxc_disk_memory_free(log->prefetch->windows[i].bytes);
+    }
+    vxc_free(log->prefetch);
+    log->prefetch = NULL;
+}

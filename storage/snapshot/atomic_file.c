@@ -1,0 +1,254 @@
+#include "storage/snapshot/atomic_file.h"
+
+#include "base/memory.h"
+#include "base/system/fork.h"
+#include "storage/snapshot/destination.h"
+#include "storage/snapshot/unnamed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { COPY_BYTES = 1024 * 1024 }; /* between two steps of write-back */
+
+static int failed(struct vxc_error *err, const char *doing, const char *path)
+{
+    /* A file size limit is to the user what a full disk is. */
+    int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
+
+    return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
+}
+
+/* True when the descriptor is what the name means: another process may just have published it. */
+static bool is_named(int fd, const char *path)
+{
+    struct stat mine;
+    struct stat named;
+
+    return fstat(fd, &mine) == 0 && stat(path, &named) == 0 && mine.st_ino == named.st_ino &&
+           mine.st_dev == named.st_dev;
+}
+
+/* What messages call the part. */
+static const char *name_of(const struct vxc_aside *a)
+{
+    return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
+}
+
+static const char *parent_of(const struct vxc_aside *a, char copy[PATH_MAX])
+{
+    (void)snprintf(copy, PATH_MAX, "%s", a->target);
+    return dirname(copy);
+}
+
+/* ---- opening ---- */
+
+static int set_names(struct vxc_aside *a, const char *target, struct vxc_error *err)
+{
+    a->target = vxc_strdup(target);
+    a->part = vxc_format("%s" VXC_ASIDE_SUFFIX, target);
+    return a->target == NULL || a->part == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                                                : 0;
+}
+
+static int fail_locked(const struct vxc_aside *a, struct vxc_error *err)
+{
+    return vxc_error_set(err, VXC_ELOCKED, "%s: another snapshot save is writing this file",
+                         a->part);
+}
+
+static int open_named(struct vxc_aside *a, struct vxc_error *err)
+{
+    a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
+    if (a->fd < 0) {
+        return failed(err, "create", a->part);
+    }
+    if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_named(a->fd, a->part)) {
+        (void)close(a->fd); /* another's: not ours to empty or remove */
+        a->fd = -1;
+        return fail_locked(a, err);
+    }
+    a->named = true;
+    return vxc_disk_empty(a->fd) == 0 ? 0 : failed(err, "empty", a->part);
+}
+
+int vxc_aside_open(struct vxc_aside *a, const char *path, struct vxc_error *err)
+{
+    struct stat status;
+
+    *a = (struct vxc_aside){.path = path, .fd = -1};
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
+    }
+    return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
+}
+
+/* Frees the name of the part, unless another save holds its lock. */
+static int remove_stale_part(const struct vxc_aside *a, struct vxc_error *err)
+{
+    const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    int rv;
+
+    if (fd < 0) {
+        return errno == ENOENT ? 0 : failed(err, "open", a->part);
+    }
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_named(fd, a->part)) {
+        rv = fail_locked(a, err);
+    } else {
+        rv = unlink(a->part) == 0 ? 0 : failed(err, "remove", a->part);
+    }
+    (void)close(fd); /* read-only */
+    return rv;
+}
+
+static int open_in_temporary_directory(struct vxc_aside *a, struct vxc_error *err)
+{
+    a->in_place = true;
+    a->fd = vxc_unnamed_open_temporary();
+    return a->fd < 0 ? failed(err, "create a temporary file", name_of(a)) : 0;
+}
+
+int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc_error *err)
+{
+    struct vxc_destination destination;
+    char parent[PATH_MAX];
+    int rv = vxc_destination_find(path, &destination, err);
+
+    *a = (struct vxc_aside){.path = path, .fd = -1};
+    rv = rv != 0 ? rv : set_names(a, destination.path, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (destination.kind == VXC_DESTINATION_MOUNT) {
+        return eaccess(a->target, W_OK) != 0 ? failed(err, "write", path)
+                                             : open_in_temporary_directory(a, err);
+    }
+    if (destination.kind != VXC_DESTINATION_FILE) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "%s: is a pipe, a device or an open file descriptor; specify a regular file", path);
+    }
+    a->fd = vxc_unnamed_open(parent_of(a, parent));
+    if (a->fd < 0) {
+        return errno == EOPNOTSUPP ? open_named(a, err) : failed(err, "create", a->target);
+    }
+    (void)vxc_close_on_fork(a->fd);
+    (void)flock(a->fd, LOCK_EX | LOCK_NB); /* for the moment in which it has the part's name */
+    return remove_stale_part(a, err);
+}
+
+/* ---- writing ---- */
+
+int vxc_aside_write(struct vxc_aside *a, const void *bytes, size_t size, struct vxc_error *err)
+{
+    const uint64_t end = a->size;
+
+    a->size += size;
+    if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
+        return failed(err, "write", name_of(a));
+    }
+    if (vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
+        return failed(err, "flush", name_of(a));
+    }
+    vxc_disk_drop_behind(a->fd, end, end + size);
+    return 0;
+}
+
+int vxc_aside_flush(struct vxc_aside *a, struct vxc_error *err)
+{
+    return fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
+}
+
+/* ---- publishing ---- */
+
+/* Space is reserved first, so that a full disk leaves the old contents intact. */
+static bool overwrite(int from, int to)
+{
+    struct vxc_disk_trickle trickle = {0};
+    struct stat status;
+    off_t at = 0;
+
+    if (fstat(from, &status) != 0 || flock(to, LOCK_EX | LOCK_NB) != 0 ||
+        (fallocate(to, FALLOC_FL_KEEP_SIZE, 0, status.st_size) != 0 && errno != EOPNOTSUPP)) {
+        return false;
+    }
+    while (at < status.st_size) {
+        errno = EIO; /* if the part ends early */
+        if ((sendfile(to, from, &at, COPY_BYTES) <= 0 && errno != EINTR) ||
+            vxc_disk_trickle(&trickle, to, (uint64_t)at) != 0) {
+            return false;
+        }
+    }
+    return ftruncate(to, at) == 0 && fsync(to) == 0;
+}
+
+static int publish_in_place(struct vxc_aside *a, struct vxc_error *err)
+{
+    const int fd = vxc_fork_safe_open(AT_FDCWD, a->target, O_WRONLY);
+    int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : failed(err, "overwrite", a->path);
+
+    if (fd >= 0 && close(fd) != 0 && rv == 0) {
+        rv = failed(err, "overwrite", a->path);
+    }
+    return rv;
+}
+
+/* A link cannot replace a file, so the part gets its own name first. */
+static int name_part(struct vxc_aside *a, struct vxc_error *err)
+{
+    if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
+        return errno == EEXIST ? fail_locked(a, err) : failed(err, "create", a->part);
+    }
+    a->named = true;
+    return 0;
+}
+
+static int rename_part(struct vxc_aside *a, int folder, const char *parent, struct vxc_error *err)
+{
+    if (rename(a->part, a->target) != 0) {
+        return errno == EBUSY ? publish_in_place(a, err) : failed(err, "rename", a->part);
+    }
+    a->named = false;
+    if (vxc_disk_sync_folder(folder) != 0) {
+        return failed(err, "flush", parent);
+    }
+    return vxc_aside_flush(a, err); /* the link count of a part that had no name */
+}
+
+int vxc_aside_publish(struct vxc_aside *a, struct vxc_error *err)
+{
+    char copy[PATH_MAX];
+    const char *parent = parent_of(a, copy);
+    int folder;
+    int rv;
+
+    if (a->in_place) {
+        return publish_in_place(a, err);
+    }
+    if (vxc_disk_open_folder(parent, false, &folder) != 0) {
+        return failed(err, "open", parent);
+    }
+    rv = a->named ? 0 : name_part(a, err);
+    rv = rv != 0 ? rv : rename_part(a, folder, parent, err);
+    (void)close(folder); /* only read from */
+    return rv;
+}
+
+void vxc_aside_close(struct vxc_aside *a)
+{
+    if (a->named) {
+        (void)unlink(a->part); /* one that stays is overwritten by the next save */
+    }
+    if (a->fd >= 0) {
+        (void)close(a->fd); /* flushed, or of no use */
+    }
+    vxc_free(a->part);
+    vxc_free(a->target);
+    *a = (struct vxc_aside){.fd = -1};
+}

@@ -1,0 +1,26 @@
+/* What kind of file a path given by a user leads to. The kind decides how it can be written. */
+#ifndef VXC_STORAGE_SNAPSHOT_DESTINATION_H
+#define VXC_STORAGE_SNAPSHOT_DESTINATION_H
+
+#include "base/error.h"
+
+#include <limits.h>
+
+enum vxc_destination_kind {
+    VXC_DESTINATION_FILE,       /* absent or regular: can be replaced by a rename */
+    VXC_DESTINATION_MOUNT,      /* a bind-mounted regular file: can only be overwritten */
+    VXC_DESTINATION_STREAM,     /* a FIFO, a character device, or another process's descriptor */
+    VXC_DESTINATION_DESCRIPTOR, /* of this process: /dev/stdout, /dev/fd/N */
+};
+
+struct vxc_destination {
+    enum vxc_destination_kind kind;
+    int fd;              /* DESCRIPTOR: its number */
+    char path[PATH_MAX]; /* with symbolic links followed, dangling ones too */
+};
+
+/* VXC_EINVAL: a directory, block device or socket, or a loop of links; VXC_EREADONLY, VXC_EIO. */
+int vxc_destination_find(const char *path, struct vxc_destination *destination,
+                         struct vxc_error *err);
+
+#endif

@@ -1,0 +1,331 @@
+#include "storage/snapshot/read.h"
+
+#include "base/memory.h"
+#include "storage/disk/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    CANCEL_POLL_MS = 100,     /* while a stream has no data */
+    PIPE_BYTES = 1024 * 1024, /* lets the writer run ahead; the most without privilege */
+};
+
+int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_step step,
+                   uint64_t done, uint64_t total, struct vxc_error *err)
+{
+    if (progress != NULL && progress->on_progress != NULL &&
+        !progress->on_progress(progress->data, step, done, total)) {
+        return vxc_error_set(err, VXC_ECANCELED, "canceled");
+    }
+    return 0;
+}
+
+/* read(), except that it fails with ECANCELED if the progress callback cancels the wait. */
+static ssize_t read_stream(const struct vxc_image_reader *r, void *out, size_t size)
+{
+    struct pollfd stream = {.fd = r->fd, .events = POLLIN};
+    int ready;
+
+    while ((ready = poll(&stream, 1, CANCEL_POLL_MS)) == 0 || (ready < 0 && errno == EINTR)) {
+        if (vxc_image_tell(r->progress, VXC_IMAGE_EXTRACTING, r->offset, 0, NULL) != 0) {
+            errno = ECANCELED;
+            return -1;
+        }
+    }
+    return ready < 0 ? -1 : read(r->fd, out, size);
+}
+
+static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t size)
+{
+    ssize_t n;
+
+    if (r->fd < 0) {
+        return (ssize_t)r->input.read(r->input.data, out, size);
+    }
+    n = r->is_stream ? read_stream(r, out, size) : pread(r->fd, out, size, (off_t)r->offset);
+    if (n > 0) {
+        vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
+    }
+    return n;
+}
+
+static int read_failed(const struct vxc_image_reader *r, struct vxc_error *err)
+{
+    return errno == ECANCELED
+               ? vxc_error_set(err, VXC_ECANCELED, "canceled")
+               : vxc_error_set(err, vxc_error_from_errno(errno), "offset %" PRIu64 ": read: %s",
+                               r->offset, strerror(errno));
+}
+
+/* Reads exactly `size` bytes and moves on. A file that ends before is damage where it ends. */
+static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_error *err)
+{
+    uint8_t *p = out;
+
+    while (size > 0) {
+        ssize_t n = read_some(r, p, size);
+
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n < 0) {
+            return read_failed(r, err);
+        }
+        if (n == 0) {
+            return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": unexpected end of file",
+                                 r->offset);
+        }
+        p += n;
+        size -= (size_t)n;
+        r->offset += (uint64_t)n;
+    }
+    return 0;
+}
+
+static int hash(struct vxc_image_reader *r, const void *bytes, size_t size, struct vxc_error *err)
+{
+    return r->sha == NULL || EVP_DigestUpdate(r->sha, bytes, size) == 1
+               ? 0
+               : vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
+}
+
+static int read_header(struct vxc_image_reader *r, struct vxc_error *err)
+{
+    uint8_t prefix[VXC_IMAGE_PREFIX_SIZE];
+    uint8_t *bytes;
+    uint32_t size;
+    int rv;
+
+    r->sha = EVP_MD_CTX_new();
+    if (r->sha == NULL || EVP_DigestInit_ex(r->sha, EVP_sha256(), NULL) != 1) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    rv = take(r, prefix, sizeof prefix, err);
+    rv = rv != 0 ? rv : vxc_image_header_size(prefix, &size, err);
+    if (rv != 0) {
+        return rv;
+    }
+    bytes = vxc_malloc(size);
+    if (bytes == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    memcpy(bytes, prefix, sizeof prefix);
+    rv = take(r, bytes + sizeof prefix, size - sizeof prefix, err);
+    rv = rv != 0 ? rv : vxc_image_header_decode(bytes, size, &r->info, err);
+    rv = rv != 0 ? rv : hash(r, bytes, size, err);
+    vxc_free(bytes);
+    return rv;
+}
+
+static int make_room(struct vxc_image_reader *r, struct vxc_error *err)
+{
+    r->stored = vxc_malloc(vxc_image_stored_size_max(&r->info));
+    r->raw = vxc_malloc(r->info.chunk_size);
+    return r->stored == NULL || r->raw == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                                               : 0;
+}
+
+static int begin(struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    const char *path = reader->path;
+    const int fd = reader->fd;
+    struct stat status;
+    int rv = 0;
+
+    if (fstat(fd, &status) != 0) {
+        rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s", strerror(errno));
+    } else if (!S_ISREG(status.st_mode) && !reader->is_stream) {
+        rv = vxc_error_set(err, VXC_EINVAL, "not a regular file");
+    } else {
+        reader->file_size = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
+        rv = read_header(reader, err);
+    }
+    rv = rv != 0 ? rv : make_room(reader, err);
+    if (rv != 0) {
+        vxc_image_reader_close(reader);
+        (void)vxc_error_prefix(err, "%s", path);
+    }
+    return rv;
+}
+
+int vxc_image_reader_attach(const struct vxc_image_input *input,
+                            const struct vxc_image_info *before, uint64_t offset,
+                            struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    int rv = 0;
+
+    *reader = (struct vxc_image_reader){
+        .path = "the received snapshot", .fd = -1, .offset = offset, .input = *input};
+    if (before != NULL) {
+        reader->info = *before;
+    } else {
+        rv = read_header(reader, err);
+    }
+    rv = rv != 0 ? rv : make_room(reader, err);
+    if (rv != 0) {
+        vxc_image_reader_close(reader);
+    }
+    return rv;
+}
+
+int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
+                           struct vxc_error *err)
+{
+    *reader = (struct vxc_image_reader){.path = path, .fd = fd};
+    return begin(reader, err);
+}
+
+int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us up */
+
+    if (fd < 0) {
+        return vxc_error_set(err, errno == ENOENT ? VXC_ENOTFOUND : vxc_error_from_errno(errno),
+                             "%s: %s", path, strerror(errno));
+    }
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
+    return vxc_image_reader_begin(fd, path, reader, err);
+}
+
+int vxc_image_reader_open_input(const char *path, const struct vxc_image_progress *progress,
+                                struct vxc_image_reader *reader, struct vxc_error *err)
+{
+    const bool is_stdin = strcmp(path, "-") == 0;
+    const char *name = is_stdin ? VXC_IMAGE_STDIN_NAME : path;
+    struct stat status;
+    int fd;
+
+    if (!is_stdin && (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode))) {
+        return vxc_image_reader_open(path, reader, err);
+    }
+    fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                  : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* poll() awaits the writer */
+    if (fd < 0) {
+        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", name, strerror(errno));
+    }
+    (void)fcntl(fd, F_SETPIPE_SZ, PIPE_BYTES); /* only for speed */
+    *reader =
+        (struct vxc_image_reader){.path = name, .fd = fd, .is_stream = true, .progress = progress};
+    return begin(reader, err);
+}
+
+void vxc_image_reader_close(struct vxc_image_reader *reader)
+{
+    if (reader->fd >= 0) {
+        (void)close(reader->fd); /* only read from */
+    }
+    EVP_MD_CTX_free(reader->sha);
+    vxc_free(reader->stored);
+    vxc_free(reader->raw);
+    *reader = (struct vxc_image_reader){.fd = -1};
+}
+
+/* ---- chunks ---- */
+
+static int read_chunk(struct vxc_image_reader *r, const uint8_t *mark, struct vxc_slice *raw,
+                      struct vxc_error *err)
+{
+    const uint64_t at = r->offset - 4;
+    uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE];
+    struct vxc_image_chunk chunk;
+    int rv;
+
+    memcpy(head, mark, 4);
+    rv = take(r, head + 4, sizeof head - 4, err);
+    rv = rv != 0 ? rv : vxc_image_chunk_decode(head, at, &r->info, r->info.chunks, &chunk, err);
+    rv = rv != 0 ? rv : take(r, r->stored, chunk.stored_size, err);
+    rv = rv != 0 ? rv : vxc_image_chunk_check(&chunk, head, r->stored, at, err);
+    rv = rv != 0 ? rv : hash(r, head, sizeof head, err);
+    rv = rv != 0 ? rv : hash(r, r->stored, chunk.stored_size, err);
+    if (rv == 0 && chunk.packed) {
+        rv = vxc_image_unpack(r->info.compression, &chunk, r->stored, r->raw, at, err);
+    }
+    if (rv == 0) {
+        *raw = vxc_slice(chunk.packed ? r->raw : r->stored, chunk.raw_size);
+        r->info.chunks++;
+        r->info.raw_bytes += chunk.raw_size;
+    }
+    return rv;
+}
+
+static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t size, uint64_t at,
+                     struct vxc_error *err)
+{
+    const size_t tail = VXC_IMAGE_SHA256_SIZE + 4;
+    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+    uint8_t more;
+    ssize_t more_size;
+    int rv = vxc_image_trailer_decode(bytes, size, at, &r->info, err);
+
+    rv = rv != 0 ? rv : hash(r, bytes, size - tail, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (r->sha != NULL && EVP_DigestFinal_ex(r->sha, sha256, NULL) != 1) {
+        return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
+    }
+    if (r->sha != NULL && memcmp(sha256, r->info.sha256, sizeof sha256) != 0) {
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": SHA-256 checksum mismatch",
+                             at + size - tail);
+    }
+    more_size = read_some(r, &more, 1);
+    if (more_size < 0) {
+        return read_failed(r, err);
+    }
+    if (more_size > 0) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "offset %" PRIu64 ": unexpected data after the end of the snapshot",
+                             r->offset);
+    }
+    return VXC_ENOTFOUND;
+}
+
+static int read_trailer(struct vxc_image_reader *r, const uint8_t *mark, struct vxc_error *err)
+{
+    const uint64_t at = r->offset - 4;
+    uint8_t *bytes = vxc_malloc(VXC_IMAGE_TRAILER_SIZE_MAX);
+    uint32_t size;
+    int rv;
+
+    if (bytes == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    memcpy(bytes, mark, 4);
+    rv = take(r, bytes + 4, VXC_IMAGE_TRAILER_HEAD_SIZE - 4, err);
+    rv = rv != 0 ? rv : vxc_image_trailer_size(bytes, at, &size, err);
+    if (rv == 0) {
+        rv = take(r, bytes + VXC_IMAGE_TRAILER_HEAD_SIZE, size - VXC_IMAGE_TRAILER_HEAD_SIZE, err);
+    }
+    rv = rv != 0 ? rv : check_end(r, bytes, size, at, err);
+    vxc_free(bytes);
+    return rv;
+}
+
+int vxc_image_reader_next(struct vxc_image_reader *reader, struct vxc_slice *raw,
+                          struct vxc_error *err)
+{
+    uint8_t mark[4];
+    enum vxc_image_part part;
+    int rv;
+
+    if (reader->ended != 0) {
+        return reader->ended;
+    }
+    rv = take(reader, mark, sizeof mark, err);
+    rv = rv != 0 ? rv : vxc_image_part_of(mark, reader->offset - 4, &part, err);
+    if (rv == 0) {
+        rv = part == VXC_IMAGE_PART_CHUNK ? read_chunk(reader, mark, raw, err)
+                                          : read_trailer(reader, mark, err);
+    }
+    reader->ended = rv;
+    if (rv != 0 && rv != VXC_ENOTFOUND) {
+        (void)vxc_error_prefix(err, "%s", reader->path);
+    }
+    return rv;
+}

@@ -1,0 +1,83 @@
+#include "storage/snapshot/scratch.h"
+
+#include "base/check.h"
+#include "storage/snapshot/internal.h"
+#include "storage/snapshot/unnamed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static int failed(const struct vxc_scratch *s, struct vxc_error *err)
+{
+    return vxc_error_set(err, vxc_error_from_errno(errno),
+                         "%s: create a temporary file: %s; set TMPDIR to another directory",
+                         s->parent, strerror(errno));
+}
+
+/* Creates the directory and returns the path of the file in it, or NULL with errno set. */
+static const char *make_folder(struct vxc_scratch *s, char file[PATH_MAX])
+{
+    const int size = snprintf(s->folder, sizeof s->folder, "%s/vxc-state.XXXXXX", s->parent);
+
+    errno = ENAMETOOLONG;
+    if (size < 0 || (size_t)size >= sizeof s->folder || mkdtemp(s->folder) == NULL) {
+        s->folder[0] = '\0';
+        return NULL;
+    }
+    (void)snprintf(file, PATH_MAX, "%s/data.mdb", s->folder);
+    return file;
+}
+
+int vxc_scratch_open(struct vxc_scratch *s, const char *parent, struct vxc_error *err)
+{
+    char file[PATH_MAX];
+
+    *s = (struct vxc_scratch){.parent = parent != NULL ? parent : vxc_temporary_directory()};
+    s->fd = vxc_unnamed_open(s->parent);
+    if (s->fd < 0 && errno == EOPNOTSUPP && make_folder(s, file) != NULL) {
+        s->fd = open(file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    }
+    return s->fd < 0 ? failed(s, err) : 0;
+}
+
+int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options *options,
+                           struct vxc_store **store, struct vxc_error *err)
+{
+    static const int deferred[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    char file[PATH_MAX];
+    sigset_t blocked, before;
+    int rv = 0;
+
+    vxc_check(options->read_only || options->synchronous); /* others reopen their files by name */
+    (void)sigemptyset(&blocked);
+    for (size_t i = 0; i < sizeof deferred / sizeof deferred[0]; i++) {
+        (void)sigaddset(&blocked, deferred[i]);
+    }
+    (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    if (s->folder[0] == '\0' && (make_folder(s, file) == NULL ||
+                                 (s->fd >= 0 && vxc_unnamed_link(s->fd, AT_FDCWD, file) != 0))) {
+        rv = failed(s, err);
+    }
+    rv = rv != 0 ? rv : vxc_store_open(s->folder, options, store, err);
+    vxc_scratch_close(s);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return rv;
+}
+
+void vxc_scratch_close(struct vxc_scratch *s)
+{
+    if (s->fd >= 0) {
+        (void)close(s->fd); /* its contents are not needed */
+        s->fd = -1;
+    }
+    if (s->folder[0] != '\0') {
+        vxc_image_remove_folder(s->folder);
+        s->folder[0] = '\0';
+    }
+}

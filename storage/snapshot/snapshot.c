@@ -1,0 +1,473 @@
+/* Reading image files as a whole: looking, checking, unpacking. */
+#include "storage/snapshot/snapshot.h"
+
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "storage/disk/disk.h"
+#include "storage/disk/page_cache.h"
+#include "storage/snapshot/internal.h"
+#include "storage/snapshot/owner.h"
+#include "storage/snapshot/read.h"
+#include "storage/snapshot/scratch.h"
+#include "storage/snapshot/unnamed.h"
+#include "storage/state/verify.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { GIVE_WAY_BYTES = 512 * 1024 }; /* are checked in about 200 us */
+
+/* Of a scratch file, these are usually discarded before the kernel writes them back. If it wrote
+ * more at once, that could stall the Raft log of a node on the same disk. */
+#define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
+
+static int failed(struct vxc_error *err, const char *doing, const char *path)
+{
+    int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
+
+    return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
+}
+
+/* ---- from beginning to end ---- */
+
+/* A new snapshot is read back on a machine that may be serving clients. The shortest sleep ends the
+ * time slice, for which their threads could wait milliseconds. */
+static void give_way(uint64_t before, uint64_t after)
+{
+    if (before / GIVE_WAY_BYTES != after / GIVE_WAY_BYTES) {
+        (void)usleep(1); /* an interruption is harmless */
+    }
+}
+
+/* Reads on to the end; what comes is written to `out` when that is a descriptor. Its first
+ * `dirty_bytes_max` bytes are not written back, as far as there is spare memory. */
+static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
+                    uint64_t dirty_bytes_max, const struct vxc_image_progress *progress,
+                    struct vxc_error *err)
+{
+    const enum vxc_image_step step = out >= 0 ? VXC_IMAGE_EXTRACTING : VXC_IMAGE_CHECKING;
+    const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
+    const uint64_t dirty_bytes = vxc_min_u64(dirty_bytes_max, spare_bytes);
+    struct vxc_disk_trickle trickle = {.step_at = dirty_bytes, .begun = dirty_bytes};
+    uint64_t written = 0;
+    struct vxc_slice raw;
+    int rv;
+
+    while ((rv = vxc_image_reader_next(r, &raw, err)) == 0) {
+        if (out >= 0 && vxc_disk_write(out, written, raw.data, raw.size) != 0) {
+            return failed(err, "write", out_path);
+        }
+        if (out < 0) {
+            give_way(written, written + raw.size);
+        } else if (written > spare_bytes) {
+            vxc_disk_drop_behind(out, written, written + raw.size);
+        }
+        written += raw.size;
+        if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {
+            return failed(err, "flush", out_path);
+        }
+        rv = vxc_image_tell(progress, step, r->offset, r->file_size, err);
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return rv == VXC_ENOTFOUND ? vxc_image_tell(progress, step, r->offset, r->offset, err) : rv;
+}
+
+/* Closes the reader. */
+static int inspect(struct vxc_image_reader *reader, const struct vxc_image_progress *progress,
+                   struct vxc_image_info *info, struct vxc_error *err)
+{
+    const int rv = read_all(reader, -1, NULL, 0, progress, err);
+
+    if (rv == 0) {
+        *info = reader->info;
+    }
+    vxc_image_reader_close(reader);
+    return rv;
+}
+
+int vxc_image_inspect(const char *path, const struct vxc_image_progress *progress,
+                      struct vxc_image_info *info, struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    const int rv = vxc_image_reader_open(path, &reader, err);
+
+    return rv != 0 ? rv : inspect(&reader, progress, info, err);
+}
+
+int vxc_image_inspect_aside(const struct vxc_aside *aside,
+                            const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                            struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    const int fd = fcntl(aside->fd, F_DUPFD_CLOEXEC, 0);
+    int rv;
+
+    if (fd < 0) {
+        return failed(err, "read back", aside->path);
+    }
+    rv = vxc_image_reader_begin(fd, aside->path, &reader, err);
+    EVP_MD_CTX_free(reader.sha);
+    reader.sha = NULL;
+    return rv != 0 ? rv : inspect(&reader, progress, info, err);
+}
+
+/* ---- unpacking ---- */
+
+/* Creates the file that becomes data.mdb: without a name if that is wanted and possible. */
+static int create_state_file(int folder, const char *path, const char *part, bool *unnamed)
+{
+    const int fd = *unnamed ? vxc_unnamed_open(path) : -1;
+
+    *unnamed = *unnamed && (fd >= 0 || errno != EOPNOTSUPP);
+    return *unnamed ? fd : openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const char *path,
+                           bool unnamed, const struct vxc_image_progress *progress,
+                           struct vxc_error *err)
+{
+    static const char part[] = "data.mdb.part";
+    const int fd = create_state_file(folder, path, part, &unnamed);
+    int rv;
+
+    if (fd < 0) {
+        return failed(err, "create data.mdb", path);
+    }
+    rv = read_all(reader, fd, path, 0, progress, err);
+    if (rv == 0 && fsync(fd) != 0) {
+        rv = failed(err, "flush data.mdb", path);
+    }
+    if (rv == 0 && unnamed && (vxc_unnamed_link(fd, folder, "data.mdb") != 0 || fsync(fd) != 0)) {
+        rv = failed(err, "create data.mdb", path);
+    }
+    if (close(fd) != 0 && rv == 0) {
+        rv = failed(err, "write data.mdb", path);
+    }
+    if (rv == 0 && !unnamed && renameat(folder, part, folder, "data.mdb") != 0) {
+        rv = failed(err, "rename data.mdb.part", path);
+    }
+    if (rv == 0 && vxc_disk_sync_folder(folder) != 0) {
+        rv = failed(err, "flush", path);
+    }
+    if (rv != 0) {
+        (void)unlinkat(folder, part, 0); /* one of the two is there, or none */
+        (void)unlinkat(folder, "data.mdb", 0);
+    }
+    return rv;
+}
+
+bool vxc_image_is_volume_entry(const char *name)
+{
+    static const char *const names[] = {".",          "..",   "lost+found",  ".snapshot",
+                                        ".snapshots", ".zfs", "aquota.user", "aquota.group"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* VXC_EEXISTS names the first thing that is in it. */
+static int check_empty(int folder, const char *path, struct vxc_error *err)
+{
+    const struct dirent *entry;
+    int fd = dup(folder);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    int rv = 0;
+
+    if (dir == NULL) {
+        rv = failed(err, "read directory", path);
+        if (fd >= 0) {
+            (void)close(fd); /* only a second name of it */
+        }
+        return rv;
+    }
+    rewinddir(dir);
+    while (rv == 0 && (entry = readdir(dir)) != NULL) {
+        if (!vxc_image_is_volume_entry(entry->d_name)) {
+            rv = vxc_error_set(err, VXC_EEXISTS,
+                               "%s: the directory is not empty (it contains %s); specify an empty "
+                               "or new directory",
+                               path, entry->d_name);
+        }
+    }
+    (void)closedir(dir);
+    return rv;
+}
+
+int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_error *err)
+{
+    struct stat status;
+    const bool absent = stat(path, &status) != 0; /* or unreachable, which the open reports */
+    int rv;
+
+    if (!absent && !S_ISDIR(status.st_mode)) {
+        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
+    }
+    if (vxc_disk_open_folder(path, true, folder) != 0) {
+        return failed(err, "open directory", path);
+    }
+    *made = absent;
+    rv = check_empty(*folder, path, err);
+    if (rv != 0) {
+        (void)close(*folder); /* only read from */
+    }
+    return rv;
+}
+
+int vxc_image_check_target(const char *path, struct vxc_error *err)
+{
+    char parent[PATH_MAX];
+    struct stat status;
+    int rv;
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        rv = check_empty(fd, path, err);
+        (void)close(fd); /* read-only */
+        return rv == 0 && eaccess(path, W_OK | X_OK) != 0 ? failed(err, "write", path) : rv;
+    }
+    if (errno != ENOENT && errno != ENOTDIR) {
+        return failed(err, "open", path);
+    }
+    if (lstat(path, &status) == 0) {
+        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
+    }
+    (void)snprintf(parent, sizeof parent, "%s", path);
+    return errno == ENOENT && eaccess(dirname(parent), W_OK | X_OK) == 0
+               ? 0
+               : failed(err, "create", path);
+}
+
+int vxc_image_extract(const char *path, const char *folder,
+                      const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                      struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    bool made;
+    int fd;
+    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_image_take_folder(folder, &fd, &made, err);
+    if (rv == 0) {
+        rv = vxc_image_unpack_state(&reader, fd, folder, true, progress, err);
+        if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
+            (void)unlinkat(fd, "data.mdb", 0);
+        }
+        (void)close(fd); /* only read from */
+        if (rv != 0 && made) {
+            (void)rmdir(folder); /* empty again */
+        }
+    }
+    if (rv == 0 && info != NULL) {
+        *info = reader.info;
+    }
+    vxc_image_reader_close(&reader);
+    return rv;
+}
+
+/* ---- checking what was unpacked ---- */
+
+struct verification {
+    const struct vxc_image_progress *progress;
+    uint64_t total;
+};
+
+static bool is_canceled(const void *data)
+{
+    const struct verification *v = data;
+
+    return vxc_image_tell(v->progress, VXC_IMAGE_WALKING, 0, v->total, NULL) != 0;
+}
+
+static int check_state(int fd, const char *path, const struct vxc_image_info *info,
+                       const struct vxc_image_progress *progress, struct vxc_error *err)
+{
+    const struct verification verification = {progress, info->raw_bytes};
+    const struct vxc_verify_cancel cancel = {&verification, is_canceled};
+    struct vxc_verify_report report;
+    int rv = vxc_image_tell(progress, VXC_IMAGE_WALKING, 0, info->raw_bytes, err);
+
+    if (rv == 0) {
+        rv = vxc_verify_descriptor(fd, path, &cancel, &report, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (report.applied_index != info->applied_index || report.digest != info->digest ||
+        report.rows != vxc_image_rows(info)) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "the state does not match the snapshot header: found index %" PRIu64
+                             " and %" PRIu64 " rows, expected %" PRIu64 " and %" PRIu64,
+                             report.applied_index, report.rows, info->applied_index,
+                             vxc_image_rows(info));
+    }
+    return vxc_image_tell(progress, VXC_IMAGE_WALKING, info->raw_bytes, info->raw_bytes, err);
+}
+
+int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
+                          const struct vxc_image_progress *progress, struct vxc_error *err)
+{
+    char file[PATH_MAX + sizeof "/data.mdb"];
+    int fd, rv;
+
+    (void)snprintf(file, sizeof file, "%s/data.mdb", path);
+    fd = open(file, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return failed(err, "open", file);
+    }
+    rv = check_state(fd, file, info, progress, err);
+    (void)close(fd); /* read-only */
+    return rv;
+}
+
+void vxc_image_remove_folder(const char *path)
+{
+    _Alignas(struct dirent64) char entries[4096]; /* opendir would want memory */
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    ssize_t size;
+
+    while (fd >= 0 && (size = getdents64(fd, entries, sizeof entries)) > 0) {
+        for (ssize_t at = 0; at < size;) {
+            const struct dirent64 *entry = (const struct dirent64 *)(const void *)(entries + at);
+
+            (void)unlinkat(fd, entry->d_name, 0); /* "." and ".." refuse, and are meant to */
+            at += entry->d_reclen;
+        }
+    }
+    if (fd >= 0) {
+        (void)close(fd); /* only read from */
+    }
+    (void)rmdir(path);
+}
+
+/* Unpacks into the scratch file and checks the state. */
+static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
+                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                          struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = read_all(&reader, scratch->fd, scratch->parent, SCRATCH_DIRTY_BYTES_MAX, progress, err);
+    if (rv == VXC_ENOSPC && err != NULL) {
+        (void)vxc_error_prefix(err, "not enough space in TMPDIR to unpack the state");
+    }
+    if (rv == 0) {
+        rv = check_state(scratch->fd, "data.mdb", &reader.info, progress, err);
+        if (rv != 0 && rv != VXC_ECANCELED) {
+            (void)vxc_error_prefix(err, "%s, unpacked", reader.path);
+        }
+    }
+    if (rv == 0) {
+        *info = reader.info;
+    }
+    vxc_image_reader_close(&reader);
+    return rv;
+}
+
+int vxc_image_verify(const char *path, const char *scratch,
+                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                     struct vxc_error *err)
+{
+    struct vxc_scratch file;
+    int rv = vxc_scratch_open(&file, scratch, err);
+
+    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, info, err);
+    vxc_scratch_close(&file);
+    return rv;
+}
+
+/* ---- views ---- */
+
+int vxc_image_view_open(const char *path, const char *scratch,
+                        const struct vxc_image_progress *progress, struct vxc_image_view *view,
+                        struct vxc_error *err)
+{
+    const struct vxc_store_options options = {.read_only = true};
+    struct vxc_scratch file;
+    int rv = vxc_scratch_open(&file, scratch, err);
+
+    *view = (struct vxc_image_view){0};
+    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, &view->info, err);
+    rv = rv != 0 ? rv : vxc_scratch_open_store(&file, &options, &view->store, err);
+    vxc_scratch_close(&file);
+    return rv;
+}
+
+void vxc_image_view_close(struct vxc_image_view *view)
+{
+    vxc_store_close(view->store);
+    *view = (struct vxc_image_view){0};
+}
+
+int vxc_image_next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
+                          uint64_t *object_id, struct vxc_slice *body, struct vxc_error *err)
+{
+    struct vxc_store_cursor *cursor;
+    struct vxc_row_key key;
+    struct vxc_slice found;
+    int rv;
+
+    /* Elements without a header (cleared, not yet reclaimed) are skipped by their id. */
+    for (;;) {
+        vxc_row_key_begin(&key);
+        vxc_row_key_u64(&key, from);
+        rv = vxc_store_cursor_open(store, db, vxc_slice(NULL, 0), vxc_row_key_slice(&key), &cursor,
+                                   err);
+        if (rv != 0) {
+            return rv;
+        }
+        rv = vxc_store_cursor_next(cursor, &found, body, err);
+        vxc_store_cursor_close(cursor);
+        if (rv != 0) {
+            return rv;
+        }
+        *object_id = vxc_load_be64(found.data); /* the walk has seen that it is there */
+        if (vxc_row_is_header(db, found)) {
+            return 0;
+        }
+        if (*object_id == UINT64_MAX) {
+            return VXC_ENOTFOUND;
+        }
+        from = *object_id + 1;
+    }
+}
+
+int vxc_image_each_object(struct vxc_store *store, enum vxc_database db, void *data,
+                          int (*each)(void *data, uint64_t object_id, struct vxc_slice body),
+                          struct vxc_error *err)
+{
+    struct vxc_slice body;
+    uint64_t id;
+    int rv = vxc_image_next_object(store, db, 0, &id, &body, err);
+
+    while (rv == 0) {
+        rv = each(data, id, body);
+        if (rv != 0) {
+            return rv;
+        }
+        rv = id == UINT64_MAX ? VXC_ENOTFOUND
+                              : vxc_image_next_object(store, db, id + 1, &id, &body, err);
+    }
+    return rv == VXC_ENOTFOUND ? 0 : rv;
+}

@@ -1,0 +1,24 @@
+/* The contents of a snapshot: a copy of the last commit (storage/state/store/copy.h), and its
+ * description. The store's gate is closed while that commit is described and pinned, so that both
+ * agree. One thread at a time, beside the store's commits. */
+#ifndef VXC_STORAGE_SNAPSHOT_SOURCE_H
+#define VXC_STORAGE_SNAPSHOT_SOURCE_H
+
+#include "storage/snapshot/snapshot.h"
+#include "storage/state/store/copy.h"
+
+struct vxc_image_source {
+    struct vxc_store *store;                   /* borrowed */
+    const struct vxc_image_progress *progress; /* borrowed */
+    uint64_t size; /* bytes that the copy will have, about: for progress */
+    struct vxc_store_copy copy;
+};
+
+/* Fills *info, except for the cluster, the node and the time, and begins the copy. On success, read
+ * and end `copy`, and do not move `source`. Reports VXC_IMAGE_BEGINNING to `progress`, and
+ * VXC_IMAGE_CHECKING during the first read. VXC_ECORRUPT, VXC_ECANCELED, and LMDB's errors. */
+int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *store,
+                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                          struct vxc_error *err);
+
+#endif

@@ -1,0 +1,44 @@
+/* What an image says of itself, without reading all of it. */
+#include "base/memory.h"
+#include "storage/disk/disk.h"
+#include "storage/snapshot/read.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* The reader has opened the file and checked its header. */
+static int read_end(struct vxc_image_reader *r, struct vxc_error *err)
+{
+    const uint64_t left = r->file_size - r->offset;
+    const uint32_t size =
+        left < VXC_IMAGE_TRAILER_SIZE_MAX ? (uint32_t)left : VXC_IMAGE_TRAILER_SIZE_MAX;
+    uint8_t *bytes = vxc_malloc(VXC_IMAGE_TRAILER_SIZE_MAX);
+    int rv;
+
+    if (bytes == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    rv = vxc_disk_read(r->fd, r->file_size - size, bytes, size);
+    rv = rv != 0 ? vxc_error_set(err, rv, "read: %s", strerror(errno))
+                 : vxc_image_trailer_find(bytes, size, r->file_size - size, &r->info, err);
+    vxc_free(bytes);
+    return rv;
+}
+
+int vxc_image_glance(const char *path, struct vxc_image_info *info, struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    int rv = vxc_image_reader_open(path, &reader, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = read_end(&reader, err);
+    if (rv == 0) {
+        *info = reader.info;
+    } else {
+        (void)vxc_error_prefix(err, "%s", path);
+    }
+    vxc_image_reader_close(&reader);
+    return rv;
+}

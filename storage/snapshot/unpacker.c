@@ -1,0 +1,277 @@
+#include "storage/snapshot/unpacker.h"
+
+#include "base/crc.h"
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "storage/disk/disk.h"
+#include "storage/disk/page_cache.h"
+#include "storage/snapshot/internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The record; the snapshot's header follows it. */
+enum {
+    VERSION = 2,
+    AT_VERSION = 8,
+    AT_CRC = 12,
+    AT_PEER = 16,
+    AT_IMAGE = 24,
+    AT_OFFSET = 32,
+    AT_CHUNKS = 40,
+    AT_STATE_BYTES = 48,
+    AT_STATE_CRC = 56,
+    AT_HEADER = 64,
+};
+
+static const uint8_t MAGIC[8] = "VXCPART\n";
+
+struct work {
+    struct vxc_receiver *receiver;
+    struct vxc_image_reader reader;
+    uint64_t read_offset; /* in the spool */
+    int state_fd, record_fd;
+};
+
+static const char *path_of(const char *directory, const char *name, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s", directory, name);
+    return path;
+}
+
+static int failed(const struct vxc_receiver *r, const char *doing, struct vxc_error *err)
+{
+    return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
+                         "%s: cannot %s the received snapshot: %s", r->directory, doing,
+                         strerror(errno));
+}
+
+/* ---- the record ---- */
+
+void vxc_receiver_load(struct vxc_receiver *r)
+{
+    uint8_t bytes[AT_HEADER + VXC_IMAGE_HEADER_SIZE_MIN + VXC_IMAGE_CONFIGURATION_MAX];
+    char path[PATH_MAX];
+    const int fd = open(path_of(r->directory, "image.source", path), O_RDONLY | O_CLOEXEC);
+    const ssize_t size = fd < 0 ? -1 : read(fd, bytes, sizeof bytes);
+
+    if (fd >= 0) {
+        (void)close(fd); /* read-only */
+    }
+    r->position = (struct vxc_receiver_position){0};
+    r->info = (struct vxc_image_info){0};
+    if (size < AT_HEADER + VXC_IMAGE_HEADER_SIZE_MIN || memcmp(bytes, MAGIC, sizeof MAGIC) != 0 ||
+        vxc_load_u16(bytes + AT_VERSION) != VERSION ||
+        vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_PEER, AT_HEADER - AT_PEER) ||
+        vxc_image_header_decode(bytes + AT_HEADER, (uint32_t)size - AT_HEADER, &r->info, NULL) !=
+            0) {
+        return;
+    }
+    r->position = (struct vxc_receiver_position){.peer = vxc_load_u64(bytes + AT_PEER),
+                                                 .image = vxc_load_u64(bytes + AT_IMAGE),
+                                                 .offset = vxc_load_u64(bytes + AT_OFFSET),
+                                                 .crc = vxc_load_u32(bytes + AT_STATE_CRC)};
+    r->info.chunks = vxc_load_u64(bytes + AT_CHUNKS);
+    r->info.raw_bytes = vxc_load_u64(bytes + AT_STATE_BYTES);
+}
+
+static int record_header(const struct work *w, struct vxc_error *err)
+{
+    struct vxc_buffer header = {0};
+    int rv = 0;
+
+    if (vxc_image_header_encode(&w->reader.info, &header) != 0) {
+        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    } else if (vxc_disk_write(w->record_fd, AT_HEADER, header.data, header.size) != 0) {
+        rv = failed(w->receiver, "write", err);
+    }
+    vxc_buffer_free(&header);
+    return rv;
+}
+
+/* The sender may discard what is released, so the record comes first. */
+static int record_position(const struct work *w, struct vxc_error *err)
+{
+    struct vxc_receiver *r = w->receiver;
+    uint8_t bytes[AT_HEADER] = {0};
+
+    r->position.offset = w->read_offset;
+    memcpy(bytes, MAGIC, sizeof MAGIC);
+    vxc_store_u16(bytes + AT_VERSION, VERSION);
+    vxc_store_u64(bytes + AT_PEER, r->position.peer);
+    vxc_store_u64(bytes + AT_IMAGE, r->position.image);
+    vxc_store_u64(bytes + AT_OFFSET, r->position.offset);
+    vxc_store_u64(bytes + AT_CHUNKS, w->reader.info.chunks);
+    vxc_store_u64(bytes + AT_STATE_BYTES, w->reader.info.raw_bytes);
+    vxc_store_u32(bytes + AT_STATE_CRC, r->position.crc);
+    vxc_store_u32(bytes + AT_CRC, vxc_crc32(0, bytes + AT_PEER, AT_HEADER - AT_PEER));
+    if (vxc_disk_write(w->record_fd, 0, bytes, sizeof bytes) != 0) {
+        return failed(r, "write", err);
+    }
+    vxc_spool_release(r->spool, r->position.offset);
+    return 0;
+}
+
+/* ---- unpacking ---- */
+
+static size_t read_spool(void *data, void *out, size_t size)
+{
+    struct work *w = data;
+    struct vxc_spool *spool = w->receiver->spool;
+
+    size = (size_t)vxc_min_u64(size, vxc_spool_await(spool, w->read_offset + 1) - w->read_offset);
+    (void)vxc_spool_get(spool, w->read_offset, out, size, NULL); /* only a file can fail */
+    w->read_offset += size;
+    return size;
+}
+
+static int open_files(struct work *w, struct vxc_error *err)
+{
+    const struct vxc_receiver *r = w->receiver;
+    char path[PATH_MAX];
+
+    if (r->position.offset == 0) {
+        vxc_receiver_remove(r->directory);
+    }
+    if (mkdir(r->directory, 0700) != 0 && errno != EEXIST) {
+        return failed(r, "create a directory for", err);
+    }
+    w->state_fd =
+        open(path_of(r->directory, "image.part", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (w->state_fd >= 0) {
+        w->record_fd =
+            open(path_of(r->directory, "image.source", path), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    }
+    return w->record_fd < 0 ? failed(r, "create a file for", err) : 0;
+}
+
+/* A power failure can lose any part of what was unpacked before. */
+static int check_position(const struct work *w, struct vxc_error *err)
+{
+    struct vxc_receiver *r = w->receiver;
+    const uint64_t end = r->info.raw_bytes;
+    uint32_t crc = 0;
+    uint64_t at = 0;
+    int rv = 0;
+
+    while (rv == 0 && at < end) {
+        const size_t size = (size_t)vxc_min_u64(r->info.chunk_size, end - at);
+
+        if (vxc_disk_read(w->state_fd, at, w->reader.raw, size) != 0) {
+            break;
+        }
+        crc = vxc_crc32(crc, w->reader.raw, size);
+        vxc_disk_drop_behind(w->state_fd, at, at + size);
+        at += size;
+        rv = vxc_image_tell(&r->progress, VXC_IMAGE_CHECKING, at, end, err);
+    }
+    r->is_position_lost = rv == 0 && (at < end || crc != r->position.crc);
+    return r->is_position_lost
+               ? vxc_error_set(err, VXC_EIO, "%s: the partial state has changed", r->directory)
+               : rv;
+}
+
+static int unpack_chunks(struct work *w, struct vxc_error *err)
+{
+    struct vxc_receiver *r = w->receiver;
+    const uint64_t spare_bytes = vxc_page_cache_measure().spare_bytes;
+    uint64_t at = w->reader.info.raw_bytes;
+    struct vxc_disk_trickle trickle = {at, at};
+    struct vxc_slice raw;
+    int rv;
+
+    for (; (rv = vxc_image_reader_next(&w->reader, &raw, err)) == 0; at += raw.size) {
+        if (vxc_disk_write(w->state_fd, at, raw.data, raw.size) != 0 ||
+            vxc_disk_trickle(&trickle, w->state_fd, at + raw.size) != 0) {
+            return failed(r, "write", err);
+        }
+        if (at > spare_bytes) {
+            vxc_disk_drop_behind(w->state_fd, at, at + raw.size);
+        }
+        r->position.crc = vxc_crc32(r->position.crc, raw.data, raw.size);
+        rv = record_position(w, err);
+        rv = rv != 0 ? rv
+                     : vxc_image_tell(&r->progress, VXC_IMAGE_EXTRACTING, at + raw.size, 0, err);
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    r->is_stream_corrupt = rv == VXC_ECORRUPT;
+    return rv == VXC_ENOTFOUND ? 0 : rv;
+}
+
+static int unpack(struct work *w, struct vxc_error *err)
+{
+    struct vxc_receiver *r = w->receiver;
+    const bool continues = r->position.offset != 0;
+    const struct vxc_image_input input = {.data = w, .read = read_spool};
+    int rv = vxc_image_reader_attach(&input, continues ? &r->info : NULL, r->position.offset,
+                                     &w->reader, err);
+
+    if (rv != 0) {
+        r->is_stream_corrupt = rv == VXC_ECORRUPT;
+        return rv;
+    }
+    rv = r->check_header(r->progress.data, &w->reader.info, err);
+    if (rv == 0 && w->reader.info.chunk_size > VXC_SNAPSHOT_BUFFER_BYTES / 2) {
+        rv = vxc_error_set(err, VXC_ETOOBIG, "the chunks of the snapshot are too large");
+    }
+    rv = rv != 0 ? rv : continues ? check_position(w, err) : record_header(w, err);
+    rv = rv != 0 ? rv : unpack_chunks(w, err);
+    r->info = w->reader.info;
+    vxc_image_reader_close(&w->reader);
+    return rv;
+}
+
+static int publish(const struct work *w, const char *state, struct vxc_error *err)
+{
+    const struct vxc_receiver *r = w->receiver;
+    char path[PATH_MAX];
+    int directory;
+    int rv = fsync(w->state_fd) != 0 ? failed(r, "flush", err) : 0;
+
+    (void)unlink(path_of(r->directory, "image.source", path)); /* a start removes it too */
+    if (rv != 0 || vxc_disk_open_folder(state, true, &directory) != 0) {
+        return rv != 0 ? rv : failed(r, "create a directory for", err);
+    }
+    path_of(r->directory, "image.part", path);
+    if (renameat(AT_FDCWD, path, directory, "data.mdb") != 0 ||
+        vxc_disk_sync_folder(directory) != 0) {
+        rv = failed(r, "rename", err);
+    }
+    (void)close(directory); /* read-only */
+    return rv;
+}
+
+int vxc_receiver_run(struct vxc_receiver *r, struct vxc_error *err)
+{
+    struct work w = {
+        .receiver = r, .read_offset = r->position.offset, .state_fd = -1, .record_fd = -1};
+    char state[PATH_MAX];
+    int rv = open_files(&w, err);
+
+    r->is_stream_corrupt = r->is_position_lost = false;
+    rv = rv != 0 ? rv : unpack(&w, err);
+    rv = rv != 0 ? rv : publish(&w, path_of(r->directory, "state", state), err);
+    if (w.state_fd >= 0) {
+        (void)close(w.state_fd); /* flushed, or checked before it is used */
+    }
+    if (w.record_fd >= 0) {
+        (void)close(w.record_fd);
+    }
+    return rv != 0 ? rv : vxc_image_check_state(state, &r->info, &r->progress, err);
+}
+
+void vxc_receiver_remove(const char *directory)
+{
+    char path[PATH_MAX];
+
+    (void)unlink(path_of(directory, "image.source", path)); /* first: it vouches for the part */
+    vxc_image_remove_folder(path_of(directory, "state", path));
+    vxc_image_remove_folder(directory);
+}

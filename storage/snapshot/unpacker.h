@@ -1,0 +1,43 @@
+/* Unpacks a snapshot from a peer while it arrives, so that only the state takes disk space.
+ *
+ *   DIRECTORY/image.part    the state, as far as it has arrived
+ *   DIRECTORY/image.source  the position after its last chunk (docs/reference/format.md)
+ *   DIRECTORY/state         the complete state, flushed and verified
+ *
+ * A transfer continues from the recorded position after a corrupt chunk or a restart. Neither file
+ * is flushed until the end, so a continued transfer first compares the state with the CRC in the
+ * record. It cannot check the SHA-256, and relies on the CRCs and on the verification of all rows.
+ */
+#ifndef VXC_STORAGE_SNAPSHOT_UNPACKER_H
+#define VXC_STORAGE_SNAPSHOT_UNPACKER_H
+
+#include "storage/snapshot/snapshot.h"
+#include "storage/snapshot/spool.h"
+
+struct vxc_receiver_position {
+    uint64_t peer, image; /* the sender, and its name for the snapshot; 0 = none */
+    uint64_t offset;      /* in the snapshot */
+    uint32_t crc;         /* of the state so far */
+};
+
+struct vxc_receiver {
+    const char *directory;   /* borrowed */
+    struct vxc_spool *spool; /* borrowed; starts at position.offset, and is released up to it */
+    struct vxc_receiver_position position;
+    struct vxc_image_info info; /* valid if position.offset is not 0; complete at the end */
+    struct vxc_image_progress progress;
+    /* Decides whether the snapshot is wanted. `data` is that of `progress`. */
+    int (*check_header)(void *data, const struct vxc_image_info *info, struct vxc_error *err);
+    /* After a failure: the stream was corrupt, or the recorded position was lost. */
+    bool is_stream_corrupt, is_position_lost;
+};
+
+/* Sets `position` and `info` from the record, or clears them if there is no valid one. */
+void vxc_receiver_load(struct vxc_receiver *receiver);
+/* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
+ * VXC_ENOMEM, VXC_ECANCELED. */
+int vxc_receiver_run(struct vxc_receiver *receiver, struct vxc_error *err);
+/* Removes the directory, as far as that is possible. */
+void vxc_receiver_remove(const char *directory);
+
+#endif

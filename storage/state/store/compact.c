@@ -1,0 +1,431 @@
+/* Room that a state needs no more goes back to the disk.
+ *
+ * LMDB never makes its file smaller: free pages wait in it for rows to come. When they are most of
+ * the file, the state is copied without them, and the copy takes the file's place:
+ *
+ *   state/compact.part    written, flushed, and walked row by row
+ *   lock.mdb removed      while nobody has the environment open: it counts the old file's commits
+ *   compact.part          renamed to data.mdb, then the folder flushed
+ *
+ * A crash leaves the old file or the new one, both with all that was committed; the next start
+ * removes a compact.part. While another process reads the file nothing is done. One that begins to
+ * read it meanwhile goes on with the old file, whose room is free when it ends.
+ *
+ * A running node does this on its storage thread, when there is nothing to commit for a second, or
+ * else after a minute. A commit that comes meanwhile waits, but not for long: then the copy is
+ * given up. It is tried again later, and by the next start, which takes the time that it needs. The
+ * loop thread changes the files, as it renews the environment (renew.c). */
+#include "storage/state/store/internal.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/timing/backoff.h"
+#include "storage/disk/capacity.h"
+#include "storage/disk/disk.h"
+#include "storage/state/compact_copy.h"
+#include "storage/state/verify.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    STEP_SIZE = 1024 * 1024, /* bytes written at a time */
+    PATIENCE_MS = 1000,      /* that a commit waits for a copy */
+    SWAP_MS = 2000,          /* that the storage thread waits for the loop thread … */
+    SWAP_ASK_MS = 10,        /* … and asks it again */
+    BUSY_MS = 60 * 1000,     /* with that much free until a store without a pause is compacted */
+};
+
+/* bytes that are worth a copy; less of them is soon filled again */
+#define FREE_BYTES_MIN (64ull * VXC_MIB)
+
+void (*vxc_store_compact_watch)(const char *step);
+
+static void step(const char *name)
+{
+    if (vxc_store_compact_watch != NULL) {
+        vxc_store_compact_watch(name);
+    }
+}
+
+/* ---- how much is free ---- */
+
+uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn)
+{
+    uint64_t bytes = vxc_lmdb_overhead_bytes(txn);
+    MDB_stat stat;
+
+    for (int db = 0; db < VXC_DB_COUNT; db++) {
+        if (store->db_known[db] && mdb_stat(txn, store->dbis[db], &stat) == 0) {
+            bytes += vxc_lmdb_database_bytes(&stat);
+        }
+    }
+    return bytes;
+}
+
+uint64_t vxc_store_file_bytes(const struct vxc_store *store)
+{
+    return vxc_lmdb_file_pages(store->env) * store->page_size;
+}
+
+/* On a nearly full disk, fewer free pages are worth a copy, and a busy store does not postpone it.
+ * The Raft log cannot use them, and the few live pages may leave no run for a large value. */
+static bool is_emptied_on_full_disk(const struct vxc_store *store)
+{
+    const uint64_t live = store->writer.live_bytes;
+    const uint64_t reserve = store->options.reserve_bytes;
+
+    return reserve != 0 && live <= reserve / 2 && vxc_store_file_bytes(store) >= live + reserve &&
+           vxc_capacity_of(store->path).free < FREE_BYTES_MIN;
+}
+
+/* Writes can reuse free pages, but not free disk space that the Raft log claims. If another program
+ * has filled the disk, a compaction could leave an emptied state with no space at all. */
+static bool keeps_half_of_its_gain(const struct vxc_store *store)
+{
+    return 2 * vxc_store_unmet_claim(store) + store->writer.live_bytes <=
+           vxc_store_file_bytes(store);
+}
+
+/* A commit that rewrites every page leaves half of the file free, and the next needs that half. */
+static bool has_much_free(const struct vxc_store *store)
+{
+    const uint64_t live = store->writer.live_bytes;
+
+    return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live + live / 8, FREE_BYTES_MIN) ||
+            is_emptied_on_full_disk(store)) &&
+           keeps_half_of_its_gain(store);
+}
+
+/* The old file would stay on the disk for as long as somebody reads it, beside the new one, and
+ * nobody could see what takes the room. A snapshot prevents the swap; unlike the loop's own reads,
+ * it can fall several commits behind. */
+static bool is_read(const struct vxc_store *store)
+{
+    const uint64_t own = vxc_lmdb_readers(store->env, store->env_pid).own_txnid;
+    MDB_envinfo info;
+
+    (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
+    return vxc_store_oldest_reader(store).pid != 0 ||
+           (own != VXC_LMDB_NO_TXN && own + 1 < info.me_last_txnid);
+}
+
+/* The copy must leave space for the next log segment and for its own reserve. */
+static bool has_room(const struct vxc_store *store)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(store->path);
+
+    return disk.free >= store->writer.live_bytes + vxc_capacity_segment_bytes(disk) +
+                            store->options.reserve_bytes;
+}
+
+/* Otherwise a small copy can use the space of the reserve. If another program takes that space
+ * first, deletes still have the free pages of the old file. */
+static bool fits_reserve(const struct vxc_store *store)
+{
+    const uint64_t size = store->writer.live_bytes + STEP_SIZE;
+
+    return has_much_free(store) && size <= store->options.reserve_bytes &&
+           size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
+}
+
+/* vxc_store_regain_reserve() must follow. */
+static bool find_space(struct vxc_store *store)
+{
+    return has_room(store) || (fits_reserve(store) && vxc_store_lend_reserve(store));
+}
+
+/* ---- the copy ---- */
+
+static void make_path(const struct vxc_store *store, const char *name, char path[4200])
+{
+    (void)snprintf(path, 4200, "%s/%s", store->path, name);
+}
+
+void vxc_store_drop_compact(const struct vxc_store *store)
+{
+    char part[4200];
+
+    make_path(store, "compact.part", part);
+    (void)unlink(part); /* usually there is none */
+}
+
+/* Says whether to go on, with the bytes that are written. */
+typedef bool (*go_on_cb)(struct vxc_store *store, uint64_t done);
+
+static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
+                       void *step_of, go_on_cb go_on, struct vxc_error *err)
+{
+    struct vxc_disk_trickle trickle = {0};
+    uint64_t done = 0;
+    size_t got = 0;
+    int rv;
+
+    do {
+        rv = vxc_compact_copy_read(copy, step_of, STEP_SIZE, &got, err);
+        if (rv != 0) {
+            return rv;
+        }
+        rv = vxc_disk_write(fd, done, step_of, got);
+        done += got;
+        rv = rv != 0 ? rv : vxc_disk_trickle(&trickle, fd, done);
+        if (rv != 0) {
+            return vxc_store_fail(store, err, errno, "write the compacted copy");
+        }
+        if (!go_on(store, done)) {
+            return vxc_error_set(err, VXC_ECANCELED, "compaction canceled");
+        }
+    } while (got == STEP_SIZE);
+    step("written");
+    return fsync(fd) == 0 ? 0 : vxc_store_fail(store, err, errno, "flush the compacted copy");
+}
+
+static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vxc_error *err)
+{
+    void *memory = vxc_malloc(STEP_SIZE);
+    struct vxc_compact_copy copy;
+    int rv = memory == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                            : vxc_compact_copy_begin(&copy, store, err);
+
+    if (rv == 0) {
+        rv = write_steps(store, &copy, fd, memory, go_on, err);
+        vxc_compact_copy_end(&copy);
+    }
+    vxc_free(memory);
+    return rv;
+}
+
+/* Makes compact.part, whole and flushed; on failure there is none. */
+static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *err)
+{
+    struct vxc_verify_report report = {0};
+    char part[4200];
+    int fd;
+    int rv;
+
+    make_path(store, "compact.part", part);
+    fd = open(part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return vxc_store_fail(store, err, errno, "create the compacted copy");
+    }
+    step("begun");
+    rv = write_copy(store, fd, go_on, err);
+    rv = rv != 0 ? rv : vxc_verify_file(fd, part, &report, err);
+    if (rv == 0 && report.digest != store->writer.sums.total) {
+        rv = vxc_error_set(err, VXC_ECORRUPT,
+                           "%s: the digest of the compacted copy does not match the state", part);
+    }
+    (void)close(fd); /* it was flushed */
+    if (rv != 0) {
+        (void)unlink(part);
+    }
+    step("flushed");
+    return rv;
+}
+
+/* ---- the change of files ---- */
+
+bool vxc_store_swap_files(struct vxc_store *store)
+{
+    char part[4200];
+    char file[4200];
+    char lock[4200];
+
+    make_path(store, "compact.part", part);
+    make_path(store, "data.mdb", file);
+    make_path(store, "lock.mdb", lock);
+    if (unlink(lock) != 0 && errno != ENOENT) {
+        return false;
+    }
+    step("lock removed");
+    if (rename(part, file) != 0) {
+        return false; /* the old one is still there, and LMDB makes a new lock file */
+    }
+    step("renamed");
+    return true;
+}
+
+/* Before anything that relies on the new file being there after a power cut: a flush of the state
+ * lets the log be cut. */
+static void flush_folder(const struct vxc_store *store)
+{
+    const int fd = open(store->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0 || vxc_disk_sync_folder(fd) != 0) {
+        vxc_fatal("%s: flush: %s", store->path, strerror(errno));
+    }
+    (void)close(fd); /* nothing was written through it */
+    step("done");
+}
+
+void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_store_compaction *news)
+{
+    if (store->options.on_compact != NULL) {
+        store->options.on_compact(store->options.data_of_compact, news);
+    }
+}
+
+/* ---- while the store is opened ---- */
+
+static bool tell_progress(struct vxc_store *store, uint64_t done)
+{
+    const struct vxc_store_compaction news = {
+        .done = done, .after = store->writer.live_bytes, .before = vxc_store_file_bytes(store)};
+
+    vxc_store_tell_compact(store, &news);
+    return true;
+}
+
+int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
+{
+    struct vxc_store_compaction news = {0};
+    struct vxc_error ignored = {0};
+    int rv;
+
+    if (!has_much_free(store) || is_read(store) || !find_space(store) ||
+        make_copy(store, tell_progress, &ignored) != 0) {
+        return 0; /* it stays as large as it is */
+    }
+    news.before = vxc_store_file_bytes(store);
+    vxc_store_close_env(store);
+    news.finished = vxc_store_swap_files(store);
+    if (news.finished) {
+        flush_folder(store);
+        store->stats.compactions_total++;
+    } else {
+        vxc_store_drop_compact(store);
+    }
+    rv = vxc_store_open_env(store, err);
+    if (rv == 0 && news.finished) {
+        news.after = vxc_store_file_bytes(store);
+        news.done = news.after;
+        vxc_store_tell_compact(store, &news);
+    }
+    return rv;
+}
+
+/* ---- while it is used: on the storage thread ---- */
+
+bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
+{
+    const uint64_t now_ms = vxc_clock_now_ms();
+    struct vxc_store_writer *writer = &store->writer;
+
+    if (!has_much_free(store)) {
+        writer->free_since_ms = 0;
+        return false;
+    }
+    if (writer->free_since_ms == 0) {
+        writer->free_since_ms = now_ms;
+    }
+    return !store->stats.no_space && now_ms >= writer->compact_from_ms &&
+           (idle || now_ms - writer->free_since_ms >= BUSY_MS || is_emptied_on_full_disk(store)) &&
+           (has_room(store) || fits_reserve(store));
+}
+
+/* A commit or a flush may wait for a moment, the loop thread and the end may not. */
+static bool nobody_waits(struct vxc_store *store, uint64_t done)
+{
+    const uint64_t now_ms = vxc_clock_now_ms();
+    struct vxc_store_writer *writer = &store->writer;
+    bool go_on;
+
+    (void)done;
+    (void)pthread_mutex_lock(&store->mutex);
+    if (writer->compacts_first ? !store->hurried : !store->commit_pending && !store->sync_pending) {
+        writer->waits_since_ms = now_ms;
+    }
+    go_on = !store->closing && !store->abandoned && store->waiters == 0 &&
+            now_ms - writer->waits_since_ms < PATIENCE_MS;
+    (void)pthread_mutex_unlock(&store->mutex);
+    return go_on;
+}
+
+/* With the mutex held. Has the loop thread put the copy in its place? */
+static bool await_swap(struct vxc_store *store)
+{
+    uint64_t until_ms;
+    bool done;
+
+    vxc_store_request_renewal(store);
+    store->swap = VXC_SWAP_DUE;
+    until_ms = vxc_clock_now_ms() + SWAP_MS;
+    while (store->swap == VXC_SWAP_DUE && !store->closing && !store->abandoned &&
+           store->waiters == 0 && vxc_clock_now_ms() < until_ms) {
+        vxc_store_wake_loop(store, SWAP_ASK_MS);
+    }
+    done = store->swap == VXC_SWAP_DONE;
+    store->swap = VXC_SWAP_NONE;
+    store->renewal_due = store->renewal_due && vxc_store_wants_renewal(store);
+    return done;
+}
+
+/* Its last descriptor: the system takes a large file apart when that is closed, which takes a
+ * while, and the loop thread has no time for it. */
+static int hold_old_file(const struct vxc_store *store)
+{
+    char file[4200];
+
+    make_path(store, "data.mdb", file);
+    return open(file, O_RDONLY | O_CLOEXEC);
+}
+
+void vxc_store_compact(struct vxc_store *store)
+{
+    struct vxc_store_writer *writer = &store->writer;
+    struct vxc_error err = {0};
+    int old;
+    bool read;
+    bool done;
+
+    store->compacting = true;
+    store->reclaiming = true; /* the environment is in use */
+    (void)pthread_mutex_unlock(&store->mutex);
+    writer->waits_since_ms = vxc_clock_now_ms();
+    read = is_read(store);
+    done = !read && find_space(store) && make_copy(store, nobody_waits, &err) == 0;
+    old = done ? hold_old_file(store) : -1;
+    (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
+    done = done && await_swap(store);
+    store->reclaiming = true;
+    (void)pthread_mutex_unlock(&store->mutex);
+    if (done) {
+        flush_folder(store);
+        writer->compact_pause_ms = 0;
+    } else if (read) {
+        writer->compact_pause_ms = VXC_COMPACT_RETRY_MS_MIN;
+    } else {
+        vxc_store_drop_compact(store);
+        writer->compact_pause_ms = vxc_backoff_next(
+            VXC_COMPACT_RETRY_MS_MIN, VXC_COMPACT_RETRY_MS_MAX, writer->compact_pause_ms);
+    }
+    if (old >= 0) {
+        (void)close(old); /* nothing was written through it */
+    }
+    vxc_store_regain_reserve(store);
+    writer->compact_from_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
+    (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
+    store->compacting = false;
+    store->stats.compactions_total += done;
+}
+
+void vxc_store_compact_first(struct vxc_store *store)
+{
+    struct vxc_store_writer *writer = &store->writer;
+    const uint64_t from_ms = writer->compact_from_ms;
+    const uint64_t pause_ms = writer->compact_pause_ms;
+
+    writer->compacts_first = true;
+    vxc_store_compact(store);
+    writer->compacts_first = false;
+    /* a failure must not delay the compactions that free disk space */
+    writer->compact_from_ms = from_ms;
+    writer->compact_pause_ms = pause_ms;
+}

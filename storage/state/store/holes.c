@@ -1,0 +1,111 @@
+/* Free pages that slow down the writing of large values.
+ *
+ * A value larger than a page needs consecutive pages. LMDB looks for them in its list of free
+ * pages, from the lowest one up and anew for each value. After scattered deletes that list holds
+ * many holes that are too small, and each large value pays for all of them.
+ *
+ * The cost of those searches is estimated before each commit and added up. Once it reaches the cost
+ * of a compaction (compact.c), which leaves no holes, the commit waits for one. */
+#include "storage/state/store/internal.h"
+
+#include "base/check.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "base/timing/duty_cycle.h"
+#include "storage/state/lmdb/pages.h"
+
+enum {
+    HOLES_IGNORED = 8192,    /* pages; to pass so many costs about as much as to write the value */
+    COPY_BYTES_PER_STEP = 4, /* that a compaction copies in the time of one step of a search */
+};
+
+static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)
+{
+    MDB_txn *txn;
+    int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);
+
+    if (rc == 0) {
+        rc = vxc_lmdb_free_set_read(txn, UINT64_MAX, set);
+        mdb_txn_abort(txn);
+    }
+    return rc;
+}
+
+/* Free pages that LMDB passes while it places `values` of `need` pages each. */
+static uint64_t count_steps(const struct vxc_lmdb_free_set *set, uint64_t values, uint64_t need)
+{
+    struct vxc_lmdb_run run = {0};
+    uint64_t steps = 0;
+    uint64_t holes = 0; /* pages below this run that stay free */
+
+    while (values > 0 && vxc_lmdb_free_set_next(set, &run)) {
+        const uint64_t placed = vxc_min_u64(values, run.count / need);
+
+        steps += holes > HOLES_IGNORED ? placed * holes : 0;
+        values -= placed;
+        holes += run.count % need;
+    }
+    return steps + (holes > HOLES_IGNORED ? values * holes : 0);
+}
+
+/* True once the searches, those of this commit included, have reached the cost of a compaction. */
+static bool meets_holes(struct vxc_store *store, const struct vxc_store_job *job)
+{
+    struct vxc_store_holes *holes = &store->writer.holes;
+    const uint64_t live = store->writer.live_bytes;
+    const uint64_t file = vxc_store_file_bytes(store);
+    const uint64_t limit = live / COPY_BYTES_PER_STEP;
+    const uint64_t values_before = holes->values;
+    const uint64_t free_pages = (file - vxc_min_u64(file, live)) / store->page_size;
+    struct vxc_lmdb_free_set set;
+
+    if (free_pages <= HOLES_IGNORED) {
+        *holes = (struct vxc_store_holes){0};
+        return false;
+    }
+    for (size_t i = 0; i < job->changes.count; i++) {
+        VXC_UNINITIALIZED struct vxc_row_key buffer;
+        const struct vxc_store_change change = job->changes.get(job->changes.data, i, &buffer);
+        const uint64_t pages =
+            vxc_pages_for_value(store->page_size, VXC_ROW_CHECKSUM_SIZE + change.value.size);
+
+        if (!change.deleted && pages > 1) {
+            holes->values++;
+            holes->pages += pages;
+        }
+    }
+    if (holes->values == values_before || holes->steps + holes->values * free_pages < limit) {
+        return false;
+    }
+    if (read_free_pages(store, &set) == 0) {
+        holes->steps += count_steps(&set, holes->values, holes->pages / holes->values);
+        vxc_lmdb_free_set_deinit(&set);
+    }
+    holes->values = holes->pages = 0;
+    return holes->steps >= limit;
+}
+
+void vxc_store_close_holes(struct vxc_store *store)
+{
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_HOLES_PAUSE_TIMES,
+                                                .pause_min = VXC_HOLES_PAUSE_MS_MIN};
+    struct vxc_store_holes *holes = &store->writer.holes;
+    const uint64_t begun_ms = vxc_clock_now_ms();
+    uint64_t pause_ms;
+    bool due;
+
+    if (store->stats.no_space || store->stats.locked_out || begun_ms < holes->from_ms) {
+        return;
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
+    vxc_store_heed_guard();
+    vxc_store_prepare_job(&store->job);
+    due = meets_holes(store, &store->job);
+    (void)pthread_mutex_lock(&store->mutex);
+    if (!due) {
+        return;
+    }
+    vxc_store_compact_first(store);
+    pause_ms = vxc_duty_cycle_pause(&cycle, vxc_clock_now_ms() - begun_ms);
+    *holes = (struct vxc_store_holes){.from_ms = vxc_clock_now_ms() + pause_ms};
+}

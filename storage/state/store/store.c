@@ -1,0 +1,545 @@
+#include "storage/state/store/internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/minmax.h"
+#include "storage/disk/disk.h"
+#include "storage/state/lmdb/pages.h"
+#include "storage/state/verify.h"
+
+/* The thread sanitizer leaves too little address space for the usual map. */
+#if defined(__SANITIZE_THREAD__)
+#define MAP_SIZE_DEFAULT (64ull << 30)
+#elif defined(__has_feature)
+#if __has_feature(thread_sanitizer)
+#define MAP_SIZE_DEFAULT (64ull << 30)
+#endif
+#endif
+#ifndef MAP_SIZE_DEFAULT
+#define MAP_SIZE_DEFAULT VXC_LMDB_MAP_SIZE
+#endif
+
+static int code_of(int rc)
+{
+    switch (rc) {
+    case MDB_NOTFOUND:
+        return VXC_ENOTFOUND;
+    case MDB_MAP_FULL:
+        return VXC_ENOSPC;
+    case MDB_CORRUPTED:
+    case MDB_PAGE_NOTFOUND:
+    case MDB_INVALID:
+        return VXC_ECORRUPT;
+    case VXC_LMDB_LOCK_INCOMPATIBLE:
+        return VXC_ELOCKED;
+    case MDB_VERSION_MISMATCH:
+        return VXC_EVERSION;
+    default:
+        return rc > 0 ? vxc_error_from_errno(rc) : VXC_EIO;
+    }
+}
+
+int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing)
+{
+    return vxc_error_set(err, code_of(rc), "%s/data.mdb: %s: %s", store->path, doing,
+                         vxc_lmdb_strerror(rc));
+}
+
+/* ---- environment and databases ---- */
+
+static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
+                    struct vxc_error *err)
+{
+    /* cache.c enables the read-ahead while the file fits in memory. */
+    const unsigned flags =
+        MDB_NOTLS | MDB_NORDAHEAD | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
+    int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
+
+    if (rc != 0) {
+        return vxc_store_fail(store, err, rc, "open");
+    }
+    store->page_size = vxc_lmdb_page_size(store->env);
+    return 0;
+}
+
+static int open_databases(struct vxc_store *store, struct vxc_error *err)
+{
+    bool read_only = store->options.read_only;
+    MDB_txn *txn;
+    int rc = vxc_lmdb_begin(store->env, read_only ? MDB_RDONLY : 0, &txn);
+
+    if (rc != 0) {
+        return vxc_store_fail(store, err, rc, "begin a transaction");
+    }
+    for (int db = 0; db < VXC_DB_COUNT; db++) {
+        const char *name = vxc_database_name((enum vxc_database)db);
+
+        rc = mdb_dbi_open(txn, name, read_only ? 0 : MDB_CREATE, &store->dbis[db]);
+        if (rc == MDB_NOTFOUND) {
+            continue; /* only when read-only: the file is older than this database */
+        }
+        if (rc != 0) {
+            mdb_txn_abort(txn);
+            return vxc_store_fail(store, err, rc, name);
+        }
+        store->db_known[db] = true;
+    }
+    rc = mdb_txn_commit(txn);
+    return rc == 0 ? 0 : vxc_store_fail(store, err, rc, "open the databases");
+}
+
+void vxc_store_close_env(struct vxc_store *store)
+{
+    if (store->env != NULL) {
+        vxc_store_wait_no_more(store->path);
+    }
+    vxc_store_free_cursors(store);
+    vxc_read_ahead_deinit(&store->read_ahead);
+    vxc_read_ahead_deinit(&store->writer.read_ahead);
+    if (store->reader != NULL) {
+        mdb_txn_abort(store->reader);
+        store->reader = NULL;
+        store->reading = false;
+    }
+    if (store->env != NULL) {
+        if (store->options.env == NULL) {
+            vxc_lmdb_close(store->env, store->env_pid);
+        }
+        vxc_store_unguard_lock(store->path);
+        store->env = NULL;
+    }
+}
+
+/* ---- files ---- */
+
+static int file_error(struct vxc_error *err, const char *doing, const char *path)
+{
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, doing,
+                         strerror(errno));
+}
+
+static int sync_folder(const char *path, struct vxc_error *err)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rv = 0;
+
+    if (fd < 0) {
+        return file_error(err, "open", path);
+    }
+    if (fsync(fd) != 0) {
+        rv = file_error(err, "flush", path);
+    }
+    (void)close(fd); /* nothing was written through it */
+    return rv;
+}
+
+static int sync_parent(const char *path, struct vxc_error *err)
+{
+    const char *slash = strrchr(path, '/');
+    char *parent = slash == NULL   ? vxc_strdup(".")
+                   : slash == path ? vxc_strdup("/")
+                                   : vxc_strndup(path, (size_t)(slash - path));
+    int rv;
+
+    if (parent == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    rv = sync_folder(parent, err);
+    vxc_free(parent);
+    return rv;
+}
+
+/* Removes what an interrupted birth left behind. */
+static void remove_folder(const char *path)
+{
+    static const char *const files[] = {"data.mdb", "lock.mdb"};
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+            (void)unlinkat(fd, files[i], 0); /* if it stays, mkdir or rename will say so */
+        }
+        (void)close(fd);
+        (void)rmdir(path);
+    }
+}
+
+/* LMDB overwrites its first two pages with each commit, and the lock file with each read. */
+static void write_in_place(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        vxc_disk_write_in_place(fd);
+        (void)close(fd); /* nothing was written through it */
+    }
+}
+
+/* Fills the folder `path` with an empty, durable state. */
+static int bear(struct vxc_store *store, const char *path, struct vxc_error *err)
+{
+    int rv;
+    int rc;
+
+    if (mkdir(path, 0700) != 0) {
+        return file_error(err, "create directory", path);
+    }
+    write_in_place(path);
+    rv = open_env(store, path, store->options.map_size, err);
+    if (rv == 0) {
+        rv = open_databases(store, err);
+    }
+    if (rv == 0) {
+        rc = vxc_store_commit_birth(store);
+        rc = rc == 0 ? mdb_env_sync(store->env, 1) : rc;
+        if (rc != 0) {
+            rv = vxc_store_fail(store, err, rc, "write the initial rows");
+        }
+    }
+    vxc_store_close_env(store);
+    return rv == 0 ? sync_folder(path, err) : rv;
+}
+
+/* A state comes to be at once: made beside, then renamed. So an empty or headless file
+ * is damage. */
+static int create_state(struct vxc_store *store, struct vxc_error *err)
+{
+    char *fresh = vxc_format("%s.new", store->path);
+    int rv;
+
+    if (fresh == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    remove_folder(fresh);
+    rv = bear(store, fresh, err);
+    if (rv == 0 && rename(fresh, store->path) != 0) {
+        rv = file_error(err, "rename", fresh);
+    }
+    if (rv != 0) {
+        remove_folder(fresh);
+    } else {
+        rv = sync_parent(store->path, err);
+    }
+    vxc_free(fresh);
+    return rv;
+}
+
+static int extend_file(const char *file, const struct vxc_pages_meta *meta, struct vxc_error *err)
+{
+    if (truncate(file, (off_t)((meta->last_page + 1) * meta->page_size)) != 0) {
+        return file_error(err, "extend", file);
+    }
+    return 0;
+}
+
+/* What must be known before LMDB touches the file: a file that ends early would end the process. */
+static int check_file(struct vxc_store *store, struct vxc_error *err)
+{
+    struct vxc_verify_report report;
+    struct vxc_pages_meta meta;
+    char *file = vxc_format("%s/data.mdb", store->path);
+    int fd;
+    int rv;
+
+    if (file == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    fd = open(file, (store->options.read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC);
+    if (fd < 0) {
+        rv = file_error(err, "open", file);
+    } else {
+        rv = vxc_pages_read_meta(fd, file, &meta, err);
+        (void)close(fd);
+    }
+    if (rv == 0 && !vxc_pages_complete(&meta)) {
+        rv = vxc_verify_state(store->path, &report, err);
+        if (rv == 0 && !store->options.read_only) {
+            rv = extend_file(file, &meta, err);
+        }
+    }
+    vxc_free(file);
+    return rv;
+}
+
+/* A reader may follow a symbolic link, because it never replaces the file. */
+static bool is_readable_file(const struct vxc_store *store)
+{
+    char *file = store->options.read_only ? vxc_format("%s/data.mdb", store->path) : NULL;
+    struct stat status;
+    const bool is_file = file != NULL && stat(file, &status) == 0 && S_ISREG(status.st_mode);
+
+    vxc_free(file);
+    return is_file;
+}
+
+static int find_or_create(struct vxc_store *store, struct vxc_error *err)
+{
+    int rv = is_readable_file(store) ? 0 : vxc_verify_presence(store->path, err);
+
+    if (rv == VXC_ENOTFOUND && !store->options.read_only) {
+        rv = create_state(store, err);
+    }
+    return rv == 0 ? check_file(store, err) : rv;
+}
+
+/* ---- open and close ---- */
+
+static int init_sync(struct vxc_store *store, struct vxc_error *err)
+{
+    store->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (store->event_fd < 0) {
+        return vxc_error_set(err, vxc_error_from_errno(errno), "eventfd: %s", strerror(errno));
+    }
+    /* These cannot fail on Linux with these arguments. */
+    (void)pthread_mutex_init(&store->mutex, NULL);
+    (void)pthread_mutex_init(&store->gate, NULL);
+    (void)pthread_cond_init(&store->work, NULL);
+    (void)pthread_cond_init(&store->done, NULL);
+    return 0;
+}
+
+static void set_close_on_exec(MDB_env *env)
+{
+    int fd;
+
+    if (mdb_env_get_fd(env, &fd) == 0) {
+        int flags = fcntl(fd, F_GETFD);
+
+        if (flags >= 0) {
+            (void)fcntl(fd, F_SETFD, flags | FD_CLOEXEC); /* LMDB does so itself for the others */
+        }
+    }
+}
+
+static bool has_garbage(struct vxc_store *store)
+{
+    MDB_stat info;
+
+    return store->db_known[VXC_DB_GARBAGE] &&
+           mdb_stat(store->reader, store->dbis[VXC_DB_GARBAGE], &info) == 0 && info.ms_entries > 0;
+}
+
+int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
+{
+    int rv = 0;
+
+    if (store->options.env != NULL) {
+        store->env = store->options.env;
+        store->page_size = vxc_lmdb_page_size(store->env);
+    } else {
+        rv = open_env(store, store->path, store->options.map_size, err);
+    }
+    if (rv == 0) {
+        vxc_store_guard_lock(store->path);
+        set_close_on_exec(store->env);
+        rv = open_databases(store, err);
+    }
+    /* The reader keeps its slot, so later reads on the loop thread need no mutex. */
+    rv = rv != 0 ? rv : vxc_store_begin_read(store, err);
+    if (rv == 0) {
+        vxc_store_open_cache(store);
+    }
+    vxc_store_end_reads(store);
+    return rv;
+}
+
+static int open_parts(struct vxc_store *store, struct vxc_error *err)
+{
+    int rv = vxc_store_check_lmdb(err);
+
+    rv = rv != 0 || store->options.env != NULL ? rv : find_or_create(store, err);
+    rv = rv != 0 ? rv : vxc_store_open_env(store, err);
+    if (rv == 0) {
+        rv = vxc_store_load_meta(store, &store->writer.sums, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    store->digest = store->writer.sums.total;
+    store->writer.applied_index = store->meta.applied_index;
+    store->writer.garbage_left = has_garbage(store);
+    store->writer.live_bytes = vxc_store_measure(store, store->reader);
+    store->writer.freed_much =
+        vxc_store_file_bytes(store) >= store->writer.live_bytes + VXC_COMMIT_PAGES_BYTES_MIN;
+    store->stats.live_bytes = store->writer.live_bytes;
+    store->stats.garbage_left = store->writer.garbage_left;
+    if (!store->options.read_only) {
+        vxc_store_end_reads(store); /* an offline tool stays at what it saw first */
+        vxc_store_drop_compact(store);
+    }
+    vxc_store_resume_reserve(store);
+    if (store->options.compacts) {
+        rv = vxc_store_compact_at_open(store, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_store_regain_reserve(store);
+    store->allocated_bytes = vxc_store_top_up(store, store->allocated_bytes);
+    return vxc_store_writer_start(store, err);
+}
+
+/* Without slashes at the end, for names are made by adding to it. */
+static char *copy_path(const char *path)
+{
+    size_t size = strlen(path);
+
+    while (size > 1 && path[size - 1] == '/') {
+        size--;
+    }
+    return vxc_strndup(path, size);
+}
+
+int vxc_store_open(const char *path, const struct vxc_store_options *options,
+                   struct vxc_store **store, struct vxc_error *err)
+{
+    struct vxc_store *s = vxc_calloc(1, sizeof *s);
+    int rv;
+
+    if (s == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    s->options = *options;
+    atomic_init(&s->claimed_bytes, UINT64_MAX);
+    if (s->options.map_size == 0) {
+        s->options.map_size = MAP_SIZE_DEFAULT;
+    }
+    if (options->buffer_bytes_max == 0 || options->buffer_bytes_max > VXC_COMMIT_PAGES_BYTES_MAX) {
+        s->options.buffer_bytes_max = VXC_COMMIT_PAGES_BYTES_MAX;
+    }
+    rv = init_sync(s, err);
+    if (rv != 0) {
+        vxc_free(s);
+        return rv;
+    }
+    s->path = copy_path(path);
+    rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : open_parts(s, err);
+    if (rv != 0) {
+        vxc_store_close(s);
+        return rv;
+    }
+    *store = s;
+    return 0;
+}
+
+void vxc_store_close(struct vxc_store *store)
+{
+    if (store == NULL) {
+        return;
+    }
+    vxc_store_writer_stop(store);
+    vxc_store_close_env(store);
+    vxc_buffer_free(&store->configuration);
+    vxc_buffer_free(&store->job.configuration);
+    (void)pthread_cond_destroy(&store->work);
+    (void)pthread_cond_destroy(&store->done);
+    (void)pthread_mutex_destroy(&store->gate);
+    (void)pthread_mutex_destroy(&store->mutex);
+    (void)close(store->event_fd);
+    vxc_free(store->path);
+    vxc_free(store);
+}
+
+/* ---- inspection ---- */
+
+const struct vxc_store_meta *vxc_store_meta(const struct vxc_store *store)
+{
+    return &store->meta;
+}
+
+uint64_t vxc_store_digest(const struct vxc_store *store)
+{
+    return store->digest;
+}
+
+uint64_t vxc_store_size(struct vxc_store *store)
+{
+    uint64_t bytes;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    bytes = store->stats.live_bytes;
+    (void)pthread_mutex_unlock(&store->mutex);
+    return bytes;
+}
+
+uint64_t vxc_store_page_size(const struct vxc_store *store)
+{
+    return store->page_size;
+}
+
+/* The pages freed from transaction `txnid` on. */
+static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
+{
+    bool was_reading = store->reading;
+    uint64_t pages = 0;
+
+    if (vxc_store_begin_read(store, NULL) != 0) {
+        return 0;
+    }
+    (void)vxc_lmdb_count_free(store->reader, txnid, &pages); /* only a statistic */
+    if (!was_reading) {
+        vxc_store_end_reads(store); /* or this read would pin pages itself */
+    }
+    return pages;
+}
+
+struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store)
+{
+    const struct vxc_lmdb_readers readers = vxc_lmdb_readers(store->env, store->env_pid);
+
+    return (struct vxc_store_reader){.pid = readers.other_pid,
+                                     .txnid = readers.other_pid != 0 ? readers.other_txnid : 0};
+}
+
+int vxc_store_reader_process(const struct vxc_store *store, int pid)
+{
+    return vxc_lmdb_lock_find_process(store->path, pid);
+}
+
+int vxc_store_lock_holder(const struct vxc_store *store)
+{
+    const struct vxc_lmdb_lock *lock = vxc_lmdb_lock_of(store->env);
+    const int writer = vxc_lmdb_lock_holder(lock, VXC_LMDB_WRITER_MUTEX);
+
+    if (atomic_load(&store->writing)) {
+        return 0;
+    }
+    return writer != 0 ? writer : vxc_lmdb_lock_holder(lock, VXC_LMDB_READER_MUTEX);
+}
+
+void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition)
+{
+    condition->thread_id = atomic_load(&store->watch.tid);
+    condition->reader = vxc_store_oldest_reader(store);
+    (void)pthread_mutex_lock(&store->mutex);
+    condition->no_space = store->stats.no_space;
+    condition->lacks_total = store->stats.lacks_total;
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats)
+{
+    const struct vxc_store_reader oldest = vxc_store_oldest_reader(store);
+
+    (void)pthread_mutex_lock(&store->mutex);
+    *stats = store->stats;
+    (void)pthread_mutex_unlock(&store->mutex);
+    stats->file_bytes = vxc_store_file_bytes(store);
+    stats->free_bytes = stats->file_bytes - vxc_min_u64(stats->live_bytes, stats->file_bytes);
+    stats->pinned_by_pid = 0;
+    stats->pinned_bytes = 0;
+    if (oldest.pid != 0) {
+        stats->pinned_bytes = pinned_pages(store, oldest.txnid + 1) * store->page_size;
+        stats->pinned_by_pid = stats->pinned_bytes != 0 ? oldest.pid : 0;
+    }
+}

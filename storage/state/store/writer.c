@@ -1,0 +1,508 @@
+#include "storage/state/store/internal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+
+enum {
+    RETRY_MS = 200,         /* between tries of a commit that met no space */
+    RECLAIM_PAUSE_MS = 20,  /* idle time before garbage is deleted outside of commits */
+    READER_CHECK_MS = 1000, /* between two looks for dead readers while there are commits */
+    READER_IDLE_MS = 5000   /* the same while there are none: nothing grows then */
+};
+
+/* Whether LMDB gave its environment up, as it does when a meta page could not be written: nothing
+ * can be read or committed any more, so trying again is in vain even when there is room again. */
+static bool is_given_up(const struct vxc_store *store)
+{
+    MDB_txn *txn;
+    int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);
+
+    if (rc == 0) {
+        mdb_txn_abort(txn);
+    }
+    return rc == MDB_PANIC;
+}
+
+/* Trying again is safe then: the pages written so far belong to no state, and the next try writes
+ * all of its pages again. */
+static bool is_no_space(const struct vxc_store *store, int rc)
+{
+    return (rc == MDB_MAP_FULL || rc == ENOSPC || rc == EDQUOT || rc == EFBIG) &&
+           !is_given_up(store);
+}
+
+/* A synchronous store cannot wait for the other process, because its caller would hang. */
+static bool is_locked_out(const struct vxc_store *store, int rc)
+{
+    return rc == VXC_LMDB_LOCK_HELD && !store->options.synchronous;
+}
+
+static void signal_done(struct vxc_store *store)
+{
+    uint64_t one = 1;
+    ssize_t written = write(store->event_fd, &one, sizeof one);
+
+    (void)written; /* the counter cannot overflow: it is drained by each collect */
+    (void)pthread_cond_broadcast(&store->done);
+}
+
+/* ---- dead readers ---- */
+
+/* A process that was killed while it read leaves its transaction in the lock file, and no page that
+ * was freed since can be used again: the file grows with every commit. LMDB looks for the dead only
+ * when it is asked to, so that is part of the work of a busy store as well as of an idle one. */
+static void clear_dead_readers(struct vxc_store *store)
+{
+    const uint64_t now = vxc_clock_now_us();
+
+    if (now - store->writer.readers_checked_us >= READER_CHECK_MS * 1000ull) {
+        store->writer.readers_checked_us = now;
+        vxc_lmdb_clear_dead_readers(store->env);
+    }
+}
+
+/* ---- jobs: called with the mutex held, which they let go while they work ---- */
+
+/* Adapts the reserve and the advice to the size of the file: after a commit, and while idle. */
+static void maintain_file(struct vxc_store *store)
+{
+    const bool was_due = store->reserve_due;
+    uint64_t allocated = store->allocated_bytes;
+
+    store->reclaiming = true; /* the environment is in use */
+    (void)pthread_mutex_unlock(&store->mutex);
+    allocated = vxc_store_top_up(store, allocated);
+    vxc_store_update_advice(store);
+    (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
+    store->allocated_bytes = allocated;
+    store->reserve_due = store->reserve_due && !was_due;
+}
+
+static int try_commit(struct vxc_store *store)
+{
+    return vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_job(store, &store->job);
+}
+
+/* False if it has to be tried again. */
+static bool reclaim(struct vxc_store *store)
+{
+    const int rc = vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
+
+    if (rc != 0 && !is_no_space(store, rc) && !is_locked_out(store, rc)) {
+        vxc_fatal("%s/data.mdb: reclaim: %s", store->path, vxc_lmdb_strerror(rc));
+    }
+    return rc == 0;
+}
+
+/* Space that is in the file but not yet reusable: rows of cleared objects, and the pages that the
+ * last commit freed, which LMDB releases only after one more. False if there was none to gain. */
+static bool release_pages(struct vxc_store *store)
+{
+    struct vxc_store_writer *writer = &store->writer;
+
+    if (writer->pages_released || !reclaim(store)) {
+        return false;
+    }
+    writer->pages_released = !writer->garbage_left && reclaim(store);
+    return true;
+}
+
+/* False when it has to be tried again. */
+static bool run_commit(struct vxc_store *store)
+{
+    const bool was_full = store->stats.no_space;
+    const uint64_t begun = vxc_clock_now_us();
+    uint64_t took;
+    bool full;
+    int rc;
+
+    store->awaits_retry = false;
+    (void)pthread_mutex_unlock(&store->mutex);
+    vxc_store_heed_guard();
+    clear_dead_readers(store);
+    if (store->writer.freed_much) {
+        (void)reclaim(store); /* if it fails, the file grows as it would have without it */
+    }
+    store->writer.paused_us = 0;
+    rc = try_commit(store);
+    vxc_store_pace(store, false);
+    full = is_no_space(store, rc);
+    /* The second try may succeed: then the failure is not reported. */
+    if (full && (release_pages(store) || !was_full)) {
+        rc = try_commit(store);
+        full = is_no_space(store, rc);
+    }
+    if (rc != 0 && !full && !is_locked_out(store, rc)) {
+        vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
+                  (unsigned long long)store->job.meta.applied_index, vxc_lmdb_strerror(rc));
+    }
+    took = vxc_clock_now_us() - begun - store->writer.paused_us;
+    store->writer.pages_released = store->writer.pages_released && full;
+    (void)pthread_mutex_lock(&store->mutex);
+
+    maintain_file(store);
+    store->stats.no_space = full;
+    store->stats.locked_out = is_locked_out(store, rc);
+    if (rc != 0) {
+        store->stats.lacks_total += full;
+        store->awaits_retry = true;
+        return false;
+    }
+    store->renewal_due = false;
+    if (vxc_store_wants_renewal(store)) { /* a busy store has no idle moment */
+        vxc_store_request_renewal(store);
+    }
+    store->stats.kept_bytes = store->writer.kept_bytes;
+    store->stats.commits_total++;
+    store->stats.rows_total += store->job.changes.count;
+    vxc_latency_add(&store->stats.commits, took);
+    store->stats.commit_us_last = took;
+    if (took > store->stats.commit_us_max) {
+        store->stats.commit_us_max = took;
+    }
+    store->stats.garbage_left = store->writer.garbage_left;
+    store->stats.live_bytes = store->writer.live_bytes;
+    store->digest_done = store->writer.sums.total;
+    store->commit_pending = false;
+    store->commit_done = true;
+    signal_done(store);
+    return true;
+}
+
+/* Each commit has flushed its pages; what is left is the page that names the newest state. */
+static void run_sync(struct vxc_store *store)
+{
+    uint64_t covered = store->writer.applied_index;
+    int rc;
+
+    (void)pthread_mutex_unlock(&store->mutex);
+    rc = mdb_env_sync(store->env, 1);
+    if (rc != 0) {
+        vxc_fatal("%s/data.mdb: flush: %s", store->path, vxc_lmdb_strerror(rc));
+    }
+    (void)pthread_mutex_lock(&store->mutex);
+    store->stats.synced_index = covered;
+    store->sync_pending = false;
+    signal_done(store);
+}
+
+static void run_reclaim(struct vxc_store *store)
+{
+    clear_dead_readers(store);
+    store->reclaiming = true;
+    (void)pthread_mutex_unlock(&store->mutex);
+    (void)reclaim(store); /* without space it is tried again */
+    (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
+    store->stats.garbage_left = store->writer.garbage_left;
+    store->stats.live_bytes = store->writer.live_bytes;
+}
+
+/* Its rows are in the log; the next start replays them. */
+static void drop_commit(struct vxc_store *store)
+{
+    store->commit_pending = store->awaits_retry = false;
+    (void)pthread_cond_broadcast(&store->done);
+}
+
+/* ---- the thread ---- */
+
+/* Waits for work at most `ms`; true when the time has run out. */
+static bool wait_for_work(struct vxc_store *store, uint64_t ms)
+{
+    return !vxc_thread_wait(&store->work, &store->mutex, vxc_clock_now_ms() + ms);
+}
+
+void vxc_store_wake_loop(struct vxc_store *store, uint64_t ms)
+{
+    signal_done(store);
+    (void)wait_for_work(store, ms);
+}
+
+static bool has_job(const struct vxc_store *store)
+{
+    return store->commit_pending || store->sync_pending || store->closing;
+}
+
+/* Memory that a load has taken: first the loop thread is asked to let go of it. */
+static void give_back_memory(struct vxc_store *store)
+{
+    if (store->trim_due) {
+        store->trim_due = false;
+        (void)pthread_mutex_unlock(&store->mutex);
+        vxc_memory_trim();
+        (void)pthread_mutex_lock(&store->mutex);
+    } else if (vxc_store_wants_renewal(store)) {
+        vxc_store_request_renewal(store);
+        signal_done(store);
+    }
+}
+
+static uint64_t idle_ms(struct vxc_store *store)
+{
+    return store->trim_due              ? 0
+           : store->writer.garbage_left ? RECLAIM_PAUSE_MS
+           : vxc_store_keeps_much(store) || vxc_store_wants_compaction(store, true)
+               ? READER_CHECK_MS
+               : READER_IDLE_MS;
+}
+
+/* Nothing to do: after a pause garbage is deleted, or what is kept for nothing is given back: slots
+ * of dead readers, memory. */
+static void be_idle(struct vxc_store *store)
+{
+    const bool garbage = store->writer.garbage_left;
+    const bool elapsed = wait_for_work(store, idle_ms(store));
+
+    if (!elapsed || has_job(store)) {
+        return;
+    }
+    if (garbage) {
+        run_reclaim(store);
+    } else {
+        clear_dead_readers(store);
+        if (vxc_store_wants_compaction(store, true)) {
+            vxc_store_compact(store); /* it renews the environment, too */
+            maintain_file(store);
+        } else {
+            maintain_file(store);
+            give_back_memory(store);
+        }
+    }
+}
+
+static void *storage_thread(void *data)
+{
+    struct vxc_store *store = data;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-store"); /* for people who look at threads */
+    vxc_thread_lower_io_priority();                        /* the log comes first */
+    atomic_store(&store->watch.tid, gettid());
+    (void)pthread_mutex_lock(&store->mutex);
+    for (;;) {
+        if (store->sync_pending) { /* first, because it may free the space that a commit lacks */
+            run_sync(store);
+        } else if (store->commit_pending) {
+            vxc_store_close_holes(store);
+            if (run_commit(store)) {
+                if (vxc_store_wants_compaction(store, false)) {
+                    vxc_store_compact(store);
+                    maintain_file(store);
+                }
+                continue;
+            }
+            if (store->closing || store->abandoned) {
+                drop_commit(store);
+                continue;
+            }
+            (void)wait_for_work(store, RETRY_MS);
+        } else if (store->closing) {
+            break;
+        } else if (store->reserve_due) {
+            maintain_file(store);
+        } else {
+            be_idle(store);
+        }
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
+    return NULL;
+}
+
+int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err)
+{
+    int rc;
+
+    if (store->options.synchronous || store->options.read_only) {
+        return 0;
+    }
+    rc = vxc_thread_create(&store->thread, storage_thread, store);
+    if (rc != 0) {
+        return vxc_error_set(err, vxc_error_from_errno(rc), "cannot start the storage thread: %s",
+                             strerror(rc));
+    }
+    store->thread_started = true;
+    return 0;
+}
+
+void vxc_store_writer_stop(struct vxc_store *store)
+{
+    if (store->thread_started) {
+        vxc_store_pace(store, false);
+        vxc_store_watch_stop(store);
+        (void)pthread_mutex_lock(&store->mutex);
+        store->closing = true;
+        (void)pthread_cond_signal(&store->work);
+        (void)pthread_mutex_unlock(&store->mutex);
+        (void)pthread_join(store->thread, NULL);
+        store->thread_started = false;
+    }
+}
+
+/* ---- the loop's side ---- */
+
+static void submit(struct vxc_store *store)
+{
+    store->commit_pending = true;
+    store->hurried = false;
+    if (store->options.synchronous) {
+        (void)run_commit(store); /* without space it stays pending: see collect */
+    } else {
+        (void)pthread_cond_signal(&store->work);
+    }
+}
+
+void vxc_store_commit(struct vxc_store *store, const struct vxc_store_changes *changes,
+                      const struct vxc_store_meta *meta)
+{
+    vxc_check(!store->options.read_only);
+    (void)pthread_mutex_lock(&store->mutex);
+    vxc_check(!store->commit_pending && !store->commit_done);
+    store->job = (struct vxc_store_job){
+        .changes = *changes, .meta = *meta, .configuration = store->job.configuration};
+    vxc_buffer_clear(&store->job.configuration);
+    if (vxc_buffer_append(&store->job.configuration, meta->configuration.data,
+                          meta->configuration.size) != 0) {
+        vxc_fatal("out of memory for a commit");
+    }
+    store->job.meta.configuration = vxc_buffer_slice(&store->job.configuration);
+    submit(store);
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+bool vxc_store_busy(const struct vxc_store *store)
+{
+    pthread_mutex_t *mutex = (pthread_mutex_t *)(uintptr_t)&store->mutex;
+    bool busy;
+
+    (void)pthread_mutex_lock(mutex);
+    busy = store->commit_pending || store->commit_done;
+    (void)pthread_mutex_unlock(mutex);
+    return busy;
+}
+
+void vxc_store_hurry(struct vxc_store *store)
+{
+    vxc_store_pace(store, false);
+    (void)pthread_mutex_lock(&store->mutex);
+    store->hurried = true;
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+int vxc_store_fd(const struct vxc_store *store)
+{
+    return store->event_fd;
+}
+
+static void adopt_meta(struct vxc_store *store)
+{
+    struct vxc_buffer old = store->configuration;
+
+    store->meta = store->job.meta;
+    store->configuration = store->job.configuration;
+    store->job.configuration = old;
+    store->digest = store->digest_done;
+}
+
+bool vxc_store_collect(struct vxc_store *store)
+{
+    uint64_t counter;
+    ssize_t got = read(store->event_fd, &counter, sizeof counter);
+    bool collected;
+
+    (void)got; /* nothing there is fine: the flag below decides */
+    (void)pthread_mutex_lock(&store->mutex);
+    if (store->options.synchronous && store->commit_pending) {
+        (void)run_commit(store);
+    }
+    collected = store->commit_done;
+    if (collected) {
+        store->commit_done = false;
+        adopt_meta(store);
+        vxc_store_end_reads(store); /* the next read sees the new commit */
+    }
+    vxc_store_renew(store);
+    (void)pthread_mutex_unlock(&store->mutex);
+    return collected;
+}
+
+void vxc_store_wait(struct vxc_store *store)
+{
+    vxc_store_pace(store, false);
+    (void)pthread_mutex_lock(&store->mutex);
+    store->waiters++;
+    (void)pthread_cond_signal(&store->work); /* it may wait for this thread */
+    while (store->commit_pending || store->sync_pending) {
+        if (!store->options.synchronous) {
+            (void)pthread_cond_wait(&store->done, &store->mutex);
+        } else if (!run_commit(store)) {
+            (void)wait_for_work(store, RETRY_MS);
+        }
+    }
+    store->waiters--;
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+void vxc_store_abandon(struct vxc_store *store)
+{
+    vxc_store_pace(store, false);
+    (void)pthread_mutex_lock(&store->mutex);
+    if (store->options.synchronous && store->commit_pending) {
+        drop_commit(store);
+    }
+    store->abandoned = true;
+    (void)pthread_cond_signal(&store->work);
+    while (store->commit_pending) {
+        (void)pthread_cond_wait(&store->done, &store->mutex);
+    }
+    store->abandoned = false;
+    store->commit_done = false;
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+bool vxc_store_withdraw(struct vxc_store *store)
+{
+    bool withdrawn;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    withdrawn = store->awaits_retry;
+    if (withdrawn) {
+        drop_commit(store);
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
+    return withdrawn;
+}
+
+void vxc_store_sync(struct vxc_store *store)
+{
+    vxc_check(!store->options.read_only);
+    (void)pthread_mutex_lock(&store->mutex);
+    if (store->options.synchronous) {
+        run_sync(store);
+    } else {
+        store->sync_pending = true;
+        (void)pthread_cond_signal(&store->work);
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
+}
+
+bool vxc_store_reclaim(struct vxc_store *store)
+{
+    bool left;
+
+    vxc_check(store->options.synchronous);
+    (void)pthread_mutex_lock(&store->mutex);
+    if (!store->commit_pending && store->writer.garbage_left) {
+        run_reclaim(store);
+    }
+    left = store->writer.garbage_left;
+    (void)pthread_mutex_unlock(&store->mutex);
+    return left;
+}

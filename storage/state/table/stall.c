@@ -1,0 +1,35 @@
+#include "storage/state/table/stall.h"
+
+#include "base/system/clock.h"
+
+#include <sys/resource.h>
+
+/* No disk is faster, so a shorter access needs no system call. */
+enum { STALL_US_MIN = 20 };
+
+uint64_t vxc_stall_faults(void)
+{
+    struct rusage usage = {0};
+
+    return getrusage(RUSAGE_THREAD, &usage) == 0 ? (uint64_t)usage.ru_majflt : 0;
+}
+
+/* The clock alone would mistake preemption or a large value for a stall. */
+static uint64_t lap_us(struct vxc_stall_meter *meter, bool after)
+{
+    const uint64_t now_us = vxc_clock_now_us();
+    const uint64_t took_us = now_us - meter->lap_begun_us;
+    const uint64_t faults = meter->faults;
+
+    meter->lap_begun_us = now_us;
+    if (!after || took_us < STALL_US_MIN) {
+        return 0;
+    }
+    meter->faults = vxc_stall_faults();
+    return meter->faults != faults ? took_us : 0;
+}
+
+struct vxc_stall_meter vxc_stall_meter_system(void)
+{
+    return (struct vxc_stall_meter){.lap_us = lap_us, .faults = vxc_stall_faults()};
+}

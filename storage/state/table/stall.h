@@ -1,0 +1,25 @@
+/* Stalls: the time that the event loop waits for pages of the state that are not in memory.
+ *
+ * The table gets the meter as a parameter, so that the simulator can supply reproducible stalls. */
+#ifndef VXC_STORAGE_STATE_TABLE_STALL_H
+#define VXC_STORAGE_STATE_TABLE_STALL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct vxc_stall_meter {
+    void *data;
+    /* Called before an access, and `after` it. The latter returns the µs since the previous call if
+     * the thread has waited for the disk, and otherwise 0. */
+    uint64_t (*lap_us)(struct vxc_stall_meter *meter, bool after);
+
+    /* private to the system's meter */
+    uint64_t lap_begun_us;
+    uint64_t faults;
+};
+
+/* The major page faults of the calling thread so far, and a meter for them. */
+uint64_t vxc_stall_faults(void);
+struct vxc_stall_meter vxc_stall_meter_system(void);
+
+#endif

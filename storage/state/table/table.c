@@ -1,0 +1,698 @@
+#include "storage/state/table/internal.h"
+
+#include "base/memory.h"
+#include "base/planted.h"
+
+enum {
+    MISS_WORK = 4,               /* units of work for a read from LMDB */
+    SETTLE_PER_TURN = 2048,      /* thawing rows settled at the end of a turn */
+    SETTLE_PER_CHANGE = 2,       /* and before each put or del, to be done before the next freeze */
+    EVICT_STEPS_PER_TURN = 8192, /* a bucket is one step, and each row in it two */
+    EVICT_BYTES_PER_STEP = 16,   /* one more step for so many bytes that the turn has cached */
+    EVICT_URGENT_TIMES = 8,    /* as many, while the cache is far above a limit that was lowered */
+    ROW_BYTES_MIN = 64,        /* of a typical small row with its overhead */
+    PREFETCH = 16,             /* rows fetched ahead of their turn */
+    CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
+};
+
+/* ---- birth and death ---- */
+
+int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct vxc_table **table)
+{
+    struct vxc_table *t = vxc_calloc(1, sizeof *t);
+
+    if (t == NULL) {
+        return VXC_ENOMEM;
+    }
+    t->store = store;
+    t->clean_bytes_max = clean_bytes_max;
+    vxc_index_init(&t->index);
+    t->dirty = vxc_batch_create(1);
+    *table = t;
+    return 0;
+}
+
+/* Rows that only the batch knows of; the others go with the hash. */
+static void free_detached(struct vxc_batch *batch, size_t from)
+{
+    for (size_t i = from; batch != NULL && i < batch->count; i++) {
+        struct vxc_row *row = batch->rows[i];
+
+        if (row->epoch == batch->epoch && (row->marks & VXC_ROW_DETACHED) != 0) {
+            vxc_row_free(row);
+        }
+    }
+    vxc_batch_free(batch);
+}
+
+void vxc_table_free(struct vxc_table *table)
+{
+    if (table == NULL) {
+        return;
+    }
+    vxc_check(table->open_scans == 0);
+    if (table->frozen_count > 0) {
+        vxc_store_abandon(table->store); /* the storage thread reads the frozen rows */
+    }
+    while (table->thawing != NULL) { /* oldest first, see settle_row */
+        struct vxc_batch *next = table->thawing->next;
+
+        free_detached(table->thawing, table->thawing_next);
+        table->thawing = next;
+        table->thawing_next = 0;
+    }
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        free_detached(table->frozen[i], 0);
+    }
+    vxc_batch_free(table->dirty);
+    vxc_index_deinit(&table->index);
+    vxc_table_scans_free(table);
+    vxc_free(table);
+}
+
+/* ---- errors of the store ---- */
+
+void vxc_table_latch(struct vxc_table *table, const struct vxc_error *err)
+{
+    if (table->error.code == 0) {
+        table->error = *err;
+    }
+}
+
+int vxc_table_error(const struct vxc_table *table, struct vxc_error *err)
+{
+    if (table->error.code != 0 && err != NULL) {
+        *err = table->error;
+    }
+    return table->error.code;
+}
+
+/* ---- settling: what a finished commit leaves behind ---- */
+
+static uint32_t next_epoch(uint32_t epoch)
+{
+    return epoch == UINT32_MAX && !VXC_PLANTED(epoch_wraps_to_clean) ? 1 : epoch + 1;
+}
+
+static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
+{
+    return table->frozen_count > 0 && row->epoch != 0 &&
+           vxc_batch_distance(table->frozen[0], row->epoch) < table->frozen_count;
+}
+
+/* Large values need their share of a small cache again on their way to the disk. */
+static bool crowds_cache(const struct vxc_table *table, const struct vxc_row *row)
+{
+    return row->value_size > CACHED_VALUE_MAX && row->value_size > table->clean_bytes_max / 64;
+}
+
+/* Settles one row of a batch that is in the store. A row that was changed again belongs to a later
+ * batch, and only that one may free it: batches are settled in order. */
+static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *row)
+{
+    if (row->epoch != epoch) {
+        return;
+    }
+    table->thawing_rows--;
+    table->thawing_bytes -= vxc_row_bytes(row);
+    if ((row->marks & VXC_ROW_DETACHED) != 0) {
+        vxc_row_free(row);
+        return;
+    }
+    row->epoch = 0;
+    if (row->deleted || crowds_cache(table, row)) {
+        vxc_index_remove(&table->index, row);
+        vxc_row_free(row);
+    } else {
+        table->clean_rows++;
+        table->clean_bytes += vxc_row_bytes(row);
+        table->cached_in_turn += vxc_row_bytes(row);
+    }
+}
+
+static void settle(struct vxc_table *table, size_t budget)
+{
+    while (table->thawing != NULL) {
+        struct vxc_batch *batch = table->thawing;
+
+        if (table->thawing_next == batch->count) {
+            table->thawing = batch->next;
+            table->thawing_next = 0;
+            vxc_batch_free(batch);
+            continue;
+        }
+        if (budget-- == 0) {
+            return;
+        }
+        if (table->thawing_next + PREFETCH < batch->count) {
+            __builtin_prefetch(batch->rows[table->thawing_next + PREFETCH]);
+        }
+        settle_row(table, batch->epoch, batch->rows[table->thawing_next++]);
+    }
+}
+
+/* ---- get ---- */
+
+/* The digest in a stored header belongs to the storage thread: the state machine never sees it. */
+static void clear_digest(enum vxc_database db, struct vxc_slice key, uint8_t *body, size_t size)
+{
+    if (vxc_row_is_header(db, key) && size >= VXC_ROW_HEADER_SIZE_MIN) {
+        memset(body + VXC_ROW_DIGEST_OFFSET, 0, VXC_ROW_HEADER_SIZE_MIN - VXC_ROW_DIGEST_OFFSET);
+    }
+}
+
+static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key,
+                                   struct vxc_slice stored)
+{
+    struct vxc_row *row = vxc_row_create(packed, stored.size);
+
+    if (stored.size != 0) {
+        memcpy(vxc_row_room(row), stored.data, stored.size);
+    }
+    clear_digest(vxc_packed_database(packed), key, vxc_row_room(row), stored.size);
+    return row;
+}
+
+/* Makes a row of the store resident and clean. */
+static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
+{
+    vxc_index_insert(&table->index, row, hash);
+    table->clean_rows++;
+    table->clean_bytes += vxc_row_bytes(row);
+}
+
+/* A row waits for its bucket to come from memory while the next ones are read. */
+static void preload_database(struct vxc_table *table, enum vxc_database db)
+{
+    const struct vxc_slice all = vxc_slice(NULL, 0);
+    struct vxc_row *waiting[PREFETCH] = {NULL};
+    uint64_t hashes[PREFETCH] = {0};
+    struct vxc_store_cursor *cursor;
+    struct vxc_error err;
+    struct vxc_slice key, stored;
+    uint64_t bytes = table->clean_bytes; /* with those that wait */
+    size_t count = 0;
+
+    if (vxc_store_cursor_open(table->store, db, all, all, &cursor, &err) != 0) {
+        return;
+    }
+    while (bytes < table->clean_bytes_max &&
+           vxc_store_cursor_next(cursor, &key, &stored, &err) == 0) {
+        VXC_UNINITIALIZED struct vxc_packed_key buffer;
+        const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+        const uint64_t hash = vxc_index_hash(&table->index, db, key);
+        struct vxc_row **slot = &waiting[count % PREFETCH];
+
+        if (stored.size > CACHED_VALUE_MAX) {
+            continue;
+        }
+        if (*slot != NULL) {
+            keep(table, *slot, hashes[count % PREFETCH]);
+        }
+        vxc_index_prefetch_bucket(&table->index, hash);
+        *slot = copy_stored(packed, key, stored);
+        hashes[count % PREFETCH] = hash;
+        bytes += vxc_row_bytes(*slot);
+        count++;
+    }
+    for (size_t i = 0; i < PREFETCH; i++) {
+        if (waiting[i] != NULL) {
+            keep(table, waiting[i], hashes[i]);
+        }
+    }
+    vxc_store_cursor_close(cursor);
+}
+
+void vxc_table_preload(struct vxc_table *table, uint64_t rows)
+{
+    const uint64_t rows_most = table->clean_bytes_max / ROW_BYTES_MIN;
+
+    vxc_check(table->index.row_count == 0);
+    vxc_index_reserve(&table->index, (size_t)(rows < rows_most ? rows : rows_most));
+    for (int db = 0; db < VXC_DB_COUNT; db++) {
+        if (db != VXC_DB_META && db != VXC_DB_GARBAGE) { /* few rows, and not the table's */
+            preload_database(table, (enum vxc_database)db);
+        }
+    }
+    vxc_store_end_reads(table->store);
+}
+
+static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_slice key,
+                uint64_t hash, struct vxc_slice *body)
+{
+    struct vxc_error err;
+    struct vxc_slice stored;
+    struct vxc_row *row;
+    int rv;
+
+    err.code = 0;
+    err.text[0] = '\0';
+    table->misses_total++;
+    table->work += MISS_WORK;
+    vxc_table_lap(table, false);
+    rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
+    vxc_table_lap(table, true);
+    if (rv != 0) {
+        if (rv != VXC_ENOTFOUND) {
+            vxc_table_latch(table, &err);
+        }
+        return VXC_ENOTFOUND;
+    }
+    table->work += stored.size / VXC_WORK_UNIT_BYTES;
+    if (stored.size > CACHED_VALUE_MAX) {
+        *body = stored;
+        return 0;
+    }
+    row = copy_stored(packed, key, stored);
+    keep(table, row, hash);
+    row->marks |= VXC_ROW_REFERENCED;
+    table->cached_in_turn += vxc_row_bytes(row);
+    *body = vxc_row_value_of(row);
+    return 0;
+}
+
+static void prefetch_oldest(struct vxc_table *table)
+{
+    vxc_index_prefetch_row(&table->index,
+                           table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED]);
+}
+
+/* The shards do not fit the first-level cache, so a key's bucket is fetched one call later. */
+static void prefetch_newest(struct vxc_table *table)
+{
+    if (table->expects_more) {
+        vxc_index_prefetch_bucket(&table->index,
+                                  table->expected[(table->expected_end - 1) % VXC_TABLE_EXPECTED]);
+    }
+}
+
+void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+{
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+
+    vxc_index_prefetch_shard(&table->index, hash);
+    prefetch_newest(table);
+    if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
+        prefetch_oldest(table);
+    }
+    table->expected[table->expected_end++ % VXC_TABLE_EXPECTED] = hash;
+    table->expects_more = true;
+}
+
+int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
+                  struct vxc_slice *body)
+{
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+    struct vxc_row *row;
+
+    if (!table->expects_more && table->expected_begin != table->expected_end) {
+        prefetch_oldest(table); /* the last keys of a batch have no later calls to do it */
+    }
+    prefetch_newest(table);
+    table->expects_more = false;
+    row = vxc_index_find(&table->index, packed, hash);
+    if (row == NULL) {
+        return load(table, packed, key, hash, body);
+    }
+    table->hits_total++;
+    table->work += 1 + row->value_size / VXC_WORK_UNIT_BYTES;
+    if (row->deleted) {
+        return VXC_ENOTFOUND;
+    }
+    if ((row->marks & VXC_ROW_REFERENCED) == 0) {
+        row->marks |= VXC_ROW_REFERENCED;
+    }
+    *body = vxc_row_value_of(row);
+    return 0;
+}
+
+/* ---- put and del ---- */
+
+/* The row's memory leaves the account that its epoch names. */
+static void uncount(struct vxc_table *table, struct vxc_row *row)
+{
+    if (row->epoch == 0) {
+        table->clean_rows--;
+        table->clean_bytes -= VXC_PLANTED(invariant_cache_bytes_leak) ? 0 : vxc_row_bytes(row);
+    } else if (row->epoch == table->dirty->epoch) {
+        table->dirty->bytes -= vxc_row_bytes(row);
+    } else {
+        vxc_check(!is_frozen(table, row));
+        table->thawing_rows--;
+        table->thawing_bytes -= vxc_row_bytes(row);
+    }
+}
+
+static void make_dirty(struct vxc_table *table, struct vxc_row *row)
+{
+    table->work += vxc_batch_add(table->dirty, row);
+    table->dirty->bytes += vxc_row_bytes(row);
+}
+
+/* Gives up a row that another has replaced in the hash; its value may still be read until
+ * *graveyard is freed. A frozen row, or a thawing one whose batch still lists it, is freed when
+ * settled. */
+static void give_up(struct vxc_table *table, struct vxc_row *row, struct vxc_row **graveyard)
+{
+    if (row->epoch != 0) {
+        row->marks |= VXC_ROW_DETACHED;
+    } else {
+        uncount(table, row);
+        *graveyard = row;
+    }
+}
+
+/* Body from its two parts; the second may overlap the row's old value. */
+static void fill_body(struct vxc_row *row, struct vxc_slice head, struct vxc_slice tail)
+{
+    uint8_t *room = vxc_row_room(row);
+
+    if (tail.size != 0) {
+        memmove(room + head.size, tail.data, tail.size);
+    }
+    if (head.size != 0) {
+        memmove(room, head.data, head.size);
+    }
+    row->value_size = (uint32_t)(head.size + tail.size);
+}
+
+static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_row *row)
+{
+    if (vxc_row_is_header(db, key)) {
+        struct vxc_slice body = vxc_row_value_of(row);
+
+        vxc_check(body.size >= VXC_ROW_HEADER_SIZE_MIN);
+        vxc_check(vxc_load_u64(body.data + VXC_ROW_DIGEST_OFFSET) == 0);
+    }
+}
+
+/* A row in the hash, dirty, with room for `size` bytes, whose old value is still readable while
+ * *graveyard and *outside are not freed. */
+static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
+                                     struct vxc_slice packed, uint64_t hash, size_t size,
+                                     struct vxc_row **graveyard, struct vxc_row_outside **outside)
+{
+    struct vxc_row *fresh;
+
+    if (row != NULL && row->epoch == table->dirty->epoch) {
+        if (!vxc_row_fits(row, size)) {
+            uncount(table, row);
+            vxc_row_grow(row, size, outside);
+            table->dirty->bytes += vxc_row_bytes(row);
+        }
+        return row;
+    }
+    if (row != NULL && !is_frozen(table, row) && vxc_row_fits(row, size) &&
+        !vxc_row_wastes(row, size)) {
+        uncount(table, row);
+        make_dirty(table, row);
+        return row;
+    }
+    fresh = vxc_row_create(packed, size);
+    if (row == NULL) {
+        vxc_index_insert(&table->index, fresh, hash);
+    } else {
+        vxc_index_replace(&table->index, row, fresh, hash);
+        give_up(table, row, graveyard);
+    }
+    make_dirty(table, fresh);
+    return fresh;
+}
+
+void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
+                   struct vxc_slice head, struct vxc_slice tail)
+{
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+    struct vxc_row_outside *outside = NULL;
+    struct vxc_row *graveyard = NULL;
+    struct vxc_row *row;
+
+    table->work += 1 + (head.size + tail.size) / VXC_WORK_UNIT_BYTES;
+    settle(table, SETTLE_PER_CHANGE);
+    row = vxc_index_find(&table->index, packed, hash);
+    if (row == NULL || row->deleted) {
+        vxc_table_gaps_cut(table, db, key);
+    }
+    row = row_for_write(table, row, packed, hash, head.size + tail.size, &graveyard, &outside);
+    fill_body(row, head, tail);
+    row->deleted = 0;
+    row->marks |= VXC_ROW_REFERENCED;
+    check_header(db, key, row);
+    vxc_free(outside);
+    if (graveyard != NULL) {
+        vxc_row_free(graveyard);
+    }
+}
+
+void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+{
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+    struct vxc_row_outside *outside = NULL;
+    struct vxc_row *graveyard = NULL;
+    struct vxc_row *row;
+
+    table->work++;
+    settle(table, SETTLE_PER_CHANGE);
+    row = vxc_index_find(&table->index, packed, hash);
+    if (row != NULL && row->deleted) {
+        return;
+    }
+    row = row_for_write(table, row, packed, hash, 0, &graveyard, &outside);
+    row->value_size = 0;
+    row->deleted = 1;
+    vxc_free(outside);
+    if (graveyard != NULL) {
+        vxc_row_free(graveyard);
+    }
+}
+
+/* ---- commits ---- */
+
+/* These two run on the storage thread: frozen rows do not change, and their marks are not read. */
+static void sort_changes(void *data)
+{
+    struct vxc_batch *batch = data;
+
+    batch->sorted = vxc_malloc((batch->count + 1) * sizeof(struct vxc_row *));
+    vxc_need_memory(batch->sorted != NULL, "a commit");
+    for (size_t i = 0; i < batch->count; i++) {
+        batch->sorted[i] = batch->rows[i];
+    }
+    vxc_rows_sort(batch->sorted, batch->count);
+}
+
+static struct vxc_store_change get_change(void *data, size_t at, struct vxc_row_key *buffer)
+{
+    const struct vxc_batch *batch = data;
+    struct vxc_row *row = batch->sorted[at];
+
+    if (at + PREFETCH < batch->count) {
+        vxc_row_prefetch(batch->sorted[at + PREFETCH]);
+    }
+    return (struct vxc_store_change){
+        .db = vxc_packed_database(vxc_row_key_of(row)),
+        .key = vxc_key_unpack(vxc_row_key_of(row), buffer),
+        .value = vxc_row_value_of(row),
+        .deleted = row->deleted != 0,
+    };
+}
+
+static bool same_meta(const struct vxc_store_meta *a, const struct vxc_store_meta *b)
+{
+    return a->applied_index == b->applied_index && a->applied_term == b->applied_term &&
+           a->applied_position == b->applied_position && a->cluster_time_ms == b->cluster_time_ms &&
+           a->configuration_index == b->configuration_index &&
+           vxc_slice_equal(a->configuration, b->configuration);
+}
+
+static void commit_oldest(struct vxc_table *table)
+{
+    struct vxc_batch *batch = table->frozen[0];
+    const struct vxc_store_changes changes = {batch->count, batch, sort_changes, get_change};
+
+    vxc_store_commit(table->store, &changes, &batch->meta);
+}
+
+void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta)
+{
+    struct vxc_batch *batch = table->dirty;
+    const struct vxc_store_meta *previous = table->frozen_count == 0
+                                                ? vxc_store_meta(table->store)
+                                                : &table->frozen[table->frozen_count - 1]->meta;
+
+    vxc_check(table->frozen_count < VXC_TABLE_FROZEN_MAX);
+    vxc_check(table->open_scans == 0);
+    vxc_check(table->error.code == 0); /* a state built on a failed read must not become durable */
+    if (batch->count == 0 && same_meta(meta, previous)) {
+        return;
+    }
+    if (vxc_buffer_append(&batch->configuration, meta->configuration.data,
+                          meta->configuration.size) != 0) {
+        vxc_fatal("out of memory for a commit");
+    }
+    batch->meta = *meta;
+    batch->meta.configuration = vxc_buffer_slice(&batch->configuration);
+    table->frozen[table->frozen_count++] = batch;
+    table->dirty = vxc_batch_create(next_epoch(batch->epoch));
+    if (table->frozen_count == 1) {
+        commit_oldest(table);
+    }
+}
+
+bool vxc_table_freezing(const struct vxc_table *table)
+{
+    return table->frozen_count > 0;
+}
+
+unsigned vxc_table_frozen_batches(const struct vxc_table *table)
+{
+    return table->frozen_count;
+}
+
+void vxc_table_thaw(struct vxc_table *table)
+{
+    struct vxc_batch **last = &table->thawing;
+    struct vxc_batch *batch = table->frozen[0];
+
+    vxc_check(table->frozen_count > 0);
+    vxc_check(table->open_scans == 0);
+    vxc_batch_drop_views(batch);
+    while (*last != NULL) {
+        last = &(*last)->next;
+    }
+    *last = batch;
+    table->thawing_rows += batch->count;
+    table->thawing_bytes += batch->bytes;
+    table->frozen_count--;
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        table->frozen[i] = table->frozen[i + 1];
+    }
+    if (table->frozen_count > 0) {
+        commit_oldest(table);
+    }
+}
+
+bool vxc_table_unfreeze(struct vxc_table *table)
+{
+    vxc_check(table->open_scans == 0);
+    if (table->frozen_count == 0 || !vxc_store_withdraw(table->store)) {
+        return false;
+    }
+    settle(table, SIZE_MAX); /* a thawing batch may list rows that are freed here */
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        struct vxc_batch *batch = table->frozen[i];
+
+        for (size_t at = 0; at < batch->count; at++) {
+            if ((batch->rows[at]->marks & VXC_ROW_DETACHED) != 0) {
+                vxc_row_free(batch->rows[at]);
+            } else {
+                make_dirty(table, batch->rows[at]);
+            }
+        }
+        vxc_batch_free(batch);
+    }
+    table->frozen_count = 0;
+    return true;
+}
+
+/* ---- the end of a turn ---- */
+
+bool vxc_table_is_settling(const struct vxc_table *table)
+{
+    return table->thawing != NULL;
+}
+
+void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)
+{
+    table->clean_bytes_max = clean_bytes_max;
+}
+
+bool vxc_table_is_evicting(const struct vxc_table *table)
+{
+    return table->clean_rows > 0 &&
+           table->clean_bytes + table->thawing_bytes > table->clean_bytes_max;
+}
+
+static bool evicts(void *data, struct vxc_row *row)
+{
+    if (row->epoch != 0) {
+        return false;
+    }
+    if ((row->marks & VXC_ROW_REFERENCED) != 0) {
+        row->marks &= (uint8_t)~VXC_ROW_REFERENCED;
+        return false;
+    }
+    uncount(data, row);
+    return true;
+}
+
+/* The clock: its hand goes round the buckets and takes clean rows not read since it came by last.
+ */
+static void evict(struct vxc_table *table)
+{
+    size_t budget = EVICT_STEPS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_STEP;
+
+    if (table->clean_bytes > table->clean_bytes_max + table->clean_bytes_max / 8) {
+        budget *= EVICT_URGENT_TIMES;
+    }
+    for (size_t steps = 0; vxc_table_is_evicting(table) && steps < budget;) {
+        steps += 1 + 2 * vxc_index_sweep(&table->index, evicts, table);
+    }
+}
+
+void vxc_table_end_turn(struct vxc_table *table)
+{
+    vxc_check(table->open_scans == 0);
+    settle(table, SETTLE_PER_TURN);
+    evict(table);
+    table->cached_in_turn = 0;
+    vxc_store_end_reads(table->store);
+}
+
+/* ---- inspection ---- */
+
+uint64_t vxc_table_work(const struct vxc_table *table)
+{
+    return table->work;
+}
+
+void vxc_table_set_meter(struct vxc_table *table, struct vxc_stall_meter meter)
+{
+    table->meter = meter;
+}
+
+bool vxc_table_has_meter(const struct vxc_table *table)
+{
+    return table->meter.lap_us != NULL;
+}
+
+uint64_t vxc_table_stalled_us(const struct vxc_table *table)
+{
+    return table->stalled_us_total;
+}
+
+void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stats)
+{
+    *stats = (struct vxc_table_stats){
+        .dirty_rows = table->dirty->count,
+        .dirty_bytes = table->dirty->bytes,
+        .clean_rows = table->clean_rows + table->thawing_rows, /* as good as clean */
+        .clean_bytes = table->clean_bytes + table->thawing_bytes,
+        .hits_total = table->hits_total,
+        .misses_total = table->misses_total,
+        .stalls_total = table->stalls_total,
+        .stalled_us_total = table->stalled_us_total,
+    };
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        stats->frozen_rows += table->frozen[i]->count;
+        stats->frozen_bytes += table->frozen[i]->bytes;
+        stats->queued_rows += i > 0 ? table->frozen[i]->count : 0;
+        stats->queued_bytes += i > 0 ? table->frozen[i]->bytes : 0;
+    }
+}

@@ -1,0 +1,105 @@
+#include "tools/vxc/connection/local.h"
+
+#include "tools/vxc/connection/installed.h"
+#include "tools/vxc/offline/pending_writes.h"
+#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/terminal.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* Reads the address that a node writes to its data directory. */
+static int read_endpoint_file(const char *data, char *endpoint, size_t capacity)
+{
+    char path[PATH_MAX + sizeof "/endpoint"];
+    size_t size = 0;
+
+    (void)snprintf(path, sizeof path, "%s/endpoint", data);
+    FILE *file = fopen(path, "re");
+    if (file != NULL) {
+        size = fread(endpoint, 1, capacity - 1, file);
+        (void)fclose(file); /* was only read */
+    }
+    endpoint[size] = '\0';
+    endpoint[strcspn(endpoint, "\r\n")] = '\0';
+    return endpoint[0] == '\0' ? VXC_ENOTFOUND : VXC_OK;
+}
+
+/* The default data directory of the Vert.x manager's embedded server (Directories.java). False if
+ * it does not exist. */
+static bool find_embedded_directory(char data[PATH_MAX])
+{
+    const char *state = getenv("XDG_STATE_HOME");
+    const bool has_state = state != NULL && state[0] == '/';
+    const char *base = has_state ? state : getenv("HOME");
+
+    return base != NULL && base[0] == '/' &&
+           snprintf(data, PATH_MAX, "%s%s/vertx-cluster/node", base,
+                    has_state ? "" : "/.local/state") < PATH_MAX &&
+           access(data, X_OK) == 0;
+}
+
+static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
+{
+    struct vxc_buffer word = {0};
+
+    (void)vxc_cli_fail(
+        cli, VXC_EXIT_USAGE,
+        "no cluster address: set -e HOST:PORT or VERTX_CLUSTER_ENDPOINTS, or run vxc in the "
+        "directory that contains ./vxc-data, the default data directory of vxcd");
+    if (embedded != NULL && vxc_start_put_word(&word, embedded) == 0) {
+        (void)fprintf(stderr,
+                      "  the embedded server is not running; start a Vert.x application, or run: "
+                      "vxcd --data %.*s\n",
+                      (int)word.size, (const char *)word.data);
+    }
+    vxc_buffer_free(&word);
+    return VXC_EXIT_USAGE;
+}
+
+/* A killed server leaves its endpoint file, and another one may have its port by now. Only the
+ * lock of the directory shows that the file is current. */
+static bool read_running_endpoint(const char *data, char *endpoint, size_t capacity)
+{
+    return vxc_has_running_node(data) && read_endpoint_file(data, endpoint, capacity) == VXC_OK;
+}
+
+static int find_embedded_server(struct vxc_cli *cli)
+{
+    static bool is_reported; /* a shell runs many commands, and a command may connect twice */
+    char data[PATH_MAX];
+
+    if (!find_embedded_directory(data)) {
+        return fail_without_address(cli, NULL);
+    }
+    if (!read_running_endpoint(data, cli->endpoints, sizeof cli->endpoints)) {
+        return fail_without_address(cli, data);
+    }
+    if (!is_reported && (cli->verbose || vxc_terminal_is(stderr))) {
+        vxc_cli_say(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
+        is_reported = true;
+    }
+    return 0;
+}
+
+int vxc_local_find_endpoint(struct vxc_cli *cli)
+{
+    cli->precedes_embedded =
+        read_endpoint_file("vxc-data", cli->endpoints, sizeof cli->endpoints) == VXC_OK ||
+        vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK;
+    return cli->precedes_embedded ? 0 : find_embedded_server(cli);
+}
+
+void vxc_local_suggest_embedded(const struct vxc_cli *cli)
+{
+    char data[PATH_MAX], endpoint[sizeof cli->endpoints];
+
+    if (cli->precedes_embedded && find_embedded_directory(data) &&
+        read_running_endpoint(data, endpoint, sizeof endpoint)) {
+        (void)fprintf(
+            stderr,
+            "  the embedded server of a Vert.x application is running; to use it, add: -e %s\n",
+            endpoint);
+    }
+}

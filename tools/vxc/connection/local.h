@@ -1,0 +1,14 @@
+/* Finds a node on this machine when no endpoint is configured: the one in ./vxc-data, the installed
+ * one, or the embedded server of a Vert.x application, in this order. */
+#ifndef VXC_TOOLS_VXC_CONNECTION_LOCAL_H
+#define VXC_TOOLS_VXC_CONNECTION_LOCAL_H
+
+#include "tools/vxc/cli.h"
+
+/* Sets cli->endpoints. Returns 0, or an exit status after a message. */
+int vxc_local_find_endpoint(struct vxc_cli *cli);
+/* After an earlier node has proved unreachable, names a running embedded server. vxc never switches
+ * to it by itself, because a script would then write to another cluster during an outage. */
+void vxc_local_suggest_embedded(const struct vxc_cli *cli);
+
+#endif

@@ -1,0 +1,207 @@
+#include "tools/vxc/data/namespace.h"
+
+#include "base/error.h"
+#include "tools/vxc/text/text.h"
+#include "wire/message.h"
+
+#include <stdlib.h>
+
+#define SUGGESTED_FROM_MAX 64u   /* names that a mistyped one is compared with */
+#define CURSOR_SIZE_MAX    4096u /* bytes */
+
+bool vxc_namespace_only_reads(const struct vxc_cli *cli)
+{
+    const struct vxc_cli_command *c = cli->command;
+
+    return c->only_reads ||
+           vxc_op_does(vxc_message_op((uint16_t)c->operation),
+                       VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
+}
+
+/* ---- is it there? ---- */
+
+struct names {
+    char *list[SUGGESTED_FROM_MAX];
+    size_t count;
+    bool are_all; /* the default one is among them: who may not see that sees only his own */
+};
+
+static void keep_name(struct names *names, struct vxc_bytes name)
+{
+    names->are_all |= name.size == 0;
+    if (names->count < SUGGESTED_FROM_MAX && name.size > 0 &&
+        vxc_text_is_printable(vxc_slice(name.data, name.size))) {
+        names->list[names->count] = strndup(name.data, name.size);
+        names->count += names->list[names->count] != NULL;
+    }
+}
+
+static int find(struct vxc_cli *cli, struct vxc_slice wanted, struct names *names, bool *found)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
+    uint8_t cursor[CURSOR_SIZE_MAX];
+    struct vxc_bytes name, number;
+    struct vxc_reply reply;
+
+    for (;;) {
+        const int rv = vxc_cli_call(cli, &request, &reply);
+        if (rv != 0) {
+            return rv;
+        }
+        while (!*found && vxc_rows_next(&reply.rows, &name, &number)) {
+            *found = vxc_slice_equal(vxc_slice(name.data, name.size), wanted);
+            keep_name(names, name);
+        }
+        if (*found || reply.next.data == NULL) {
+            return 0;
+        }
+        if (reply.next.size > sizeof cursor) {
+            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                                "invalid response: the page cursor is too long (%zu bytes)",
+                                reply.next.size);
+        }
+        memcpy(cursor, reply.next.data, reply.next.size);
+        request.cursor = vxc_bytes(cursor, reply.next.size);
+    }
+}
+
+static void say_missing(const struct vxc_cli *cli, const char *name, const struct names *names)
+{
+    const char *meant = vxc_text_suggest(name, (const char *const *)names->list, names->count);
+    struct vxc_buffer shown = {0};
+
+    if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
+        vxc_cli_say(cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
+                    (const char *)shown.data, meant != NULL ? "; did you mean \"" : "",
+                    meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+    }
+    vxc_buffer_free(&shown);
+}
+
+static bool has_name(const struct vxc_cli *cli)
+{
+    const char *name = cli->value[VXC_OPTION_NAMESPACE];
+    return name != NULL && name[0] != '\0';
+}
+
+/* To a user with grants for single namespaces, a missing one looks like a forbidden one. */
+static int fail_hidden(const struct vxc_cli *cli, const char *name)
+{
+    struct vxc_buffer shown = {0};
+
+    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* without memory: less of it */
+    (void)vxc_cli_fail(cli, VXC_EXIT_REFUSED,
+                       "namespace \"%.*s\" does not exist, or this user has no permission for it "
+                       "(see vxc namespace list)",
+                       (int)shown.size, shown.size > 0 ? (const char *)shown.data : "");
+    vxc_buffer_free(&shown);
+    return VXC_EXIT_REFUSED;
+}
+
+static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
+{
+    const char *name = cli->value[VXC_OPTION_NAMESPACE];
+    struct names names = {.count = 0};
+    bool found = false;
+    int rv;
+
+    *nowhere = false;
+    if (!has_name(cli)) {
+        return 0;
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = NULL; /* the question is asked in the default one */
+    rv = find(cli, vxc_slice_of_string(name), &names, &found);
+    if (rv == 0 && !found && names.are_all) { /* else the server says what may not be seen */
+        say_missing(cli, name, &names);
+        *nowhere = true;
+    } else if (rv == 0 && !found && must_be_visible) {
+        rv = fail_hidden(cli, name);
+    }
+    for (size_t i = 0; i < names.count; i++) {
+        free(names.list[i]);
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = name;
+    vxc_reply_free(&cli->kept);
+    vxc_cli_hang_up(cli); /* the next client says hello with the namespace */
+    return rv;
+}
+
+int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
+{
+    return look(cli, false, nowhere);
+}
+
+int vxc_namespace_require(struct vxc_cli *cli, bool *nowhere)
+{
+    return look(cli, true, nowhere);
+}
+
+const char *vxc_namespace_filter(const struct vxc_cli *cli)
+{
+    const char *name = cli->value[VXC_OPTION_NAMESPACE];
+
+    return name != NULL && strcmp(name, "*") == 0 ? NULL : name;
+}
+
+static void drop_namespace(struct vxc_cli *cli)
+{
+    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+    const bool is_argument = strncmp(cli->command->arguments, "NAMESPACE", 9) == 0;
+
+    if (name != NULL && !is_argument) {
+        vxc_cli_say(cli, "--namespace is ignored: %s%s%s is not limited to a namespace",
+                    cli->family->name, cli->command->name[0] != '\0' ? " " : "",
+                    cli->command->name);
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = NULL;
+}
+
+int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
+{
+    *nowhere = false;
+    switch (cli->family->scope) {
+    case VXC_SCOPE_CLUSTER:
+        if (!cli->command->uses_namespace) {
+            drop_namespace(cli);
+        }
+        return 0;
+    case VXC_SCOPE_DATA:
+        return vxc_namespace_only_reads(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
+                   ? vxc_namespace_look(cli, nowhere)
+                   : 0;
+    case VXC_SCOPE_FILTER:
+        cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
+        return vxc_namespace_require(cli, nowhere);
+    default:
+        return 0;
+    }
+}
+
+int vxc_namespace_take_argument(struct vxc_cli *cli)
+{
+    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+
+    if (name != NULL && strcmp(name, cli->argv[0]) != 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--namespace conflicts with the NAMESPACE argument: omit the option");
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = cli->argv[0];
+    return 0;
+}
+
+/* ---- what is found there ---- */
+
+int vxc_namespace_show_nothing(struct vxc_cli *cli)
+{
+    static const char *const columns[] = {"name", NULL};
+
+    if (cli->command->run == NULL) {
+        return vxc_simple_show_nothing(cli);
+    }
+    if (strcmp(cli->command->name, "list") == 0) {
+        vxc_out_begin(&cli->out, columns);
+        vxc_out_end(&cli->out);
+        return VXC_EXIT_DONE;
+    }
+    return strcmp(cli->command->name, "export") == 0 ? VXC_EXIT_DONE : VXC_EXIT_FALSE;
+}

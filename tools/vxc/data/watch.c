@@ -1,0 +1,442 @@
+/* watch: events as JSON lines, one object per event. */
+#include "base/error.h"
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+
+#include "client/payload/payload.h"
+
+#include "tools/vxc/cli.h"
+#include "tools/vxc/data/namespace.h"
+#include "tools/vxc/text/text.h"
+#include "tools/vxc/typed/show.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+struct watcher {
+    struct vxc_cli *cli;
+    uint64_t seen;
+    uint64_t count_max;
+    bool lost;
+    uint64_t alone_since_ms;      /* 0 = a server is there */
+    char why[VXC_ERROR_TEXT_MAX]; /* none is */
+    bool told;                    /* so */
+    struct vxc_buffer output;
+    size_t written; /* bytes of it */
+};
+
+enum {
+    ABSENCE_MS = 2000,   /* a new primary is there sooner */
+    OUTPUT_WAIT_MS = 20, /* for standard output, between two turns of the client */
+};
+
+static const struct {
+    const char *name;
+    int watched;
+    int contains; /* the operation that finds a key of a collection; 0 for the other kinds */
+    int args_min, args_max; /* behind the kind */
+} kinds[] = {
+    {"map", VXC_WATCHED_MAP, VXC_CALL_MAP_CONTAINS, 1, 2},
+    {"set", VXC_WATCHED_SET, VXC_CALL_SET_CONTAINS, 1, 2},
+    {"multimap", VXC_WATCHED_MULTIMAP, VXC_CALL_MULTIMAP_CONTAINS_KEY, 1, 2},
+    {"counter", VXC_WATCHED_COUNTER, 0, 1, 1},
+    {"lock", VXC_WATCHED_LOCK, 0, 1, 1},
+    {"members", VXC_WATCHED_MEMBERS, 0, 0, 0},
+    {"registrations", VXC_WATCHED_REGISTRATIONS, 0, 0, 1},
+};
+
+#define KINDS_COUNT (sizeof kinds / sizeof kinds[0])
+
+static const char *event_name(int type)
+{
+    switch (type) {
+    case VXC_NOTICE_PUT:
+        return "put";
+    case VXC_NOTICE_REMOVE:
+        return "remove";
+    case VXC_NOTICE_EXPIRE:
+        return "expire";
+    case VXC_NOTICE_CLEAR:
+        return "clear";
+    case VXC_NOTICE_DESTROY:
+        return "destroy";
+    case VXC_NOTICE_LOCKED:
+        return "locked";
+    case VXC_NOTICE_UNLOCKED:
+        return "unlocked";
+    case VXC_NOTICE_NODE_JOINED:
+        return "joined";
+    case VXC_NOTICE_NODE_LEFT:
+        return "left";
+    case VXC_NOTICE_NODE_INFO:
+        return "info";
+    case VXC_NOTICE_REGISTRATIONS:
+        return "registrations";
+    case VXC_NOTICE_RESYNC:
+        return "resync";
+    default:
+        return "unknown";
+    }
+}
+
+/* ---- one line ---- */
+
+/* Out of memory shows when the line is written: it is then empty. */
+static void put(struct watcher *w, const char *text)
+{
+    (void)vxc_buffer_append(&w->output, text, strlen(text));
+}
+
+static void put_bytes(struct watcher *w, const char *name, struct vxc_bytes bytes)
+{
+    if (bytes.data != NULL) {
+        put(w, ",");
+        (void)vxc_text_json_member(&w->output, name, vxc_slice_of(bytes));
+    }
+}
+
+/* A key or value of a collection. A terminal gets extra fields for what it could not read. */
+static void put_stored(struct watcher *w, const char *name, struct vxc_bytes bytes)
+{
+    if (bytes.data != NULL &&
+        (vxc_cli_has(w->cli, VXC_OPTION_TYPE) ||
+         (vxc_out_is_interactive(&w->cli->out) && vxc_show_is_object(vxc_slice_of(bytes))))) {
+        put(w, ",");
+        vxc_show_members(&w->output, name, vxc_slice_of(bytes));
+    } else {
+        put_bytes(w, name, bytes);
+    }
+}
+
+static void put_number(struct watcher *w, const char *name, int64_t number)
+{
+    char text[64];
+    (void)snprintf(text, sizeof text, ",\"%s\":%" PRId64, name, number);
+    put(w, text);
+}
+
+static void put_view(struct watcher *w, const char *name, struct vxc_rows view, bool pairs)
+{
+    struct vxc_bytes first, second;
+    bool comma = false;
+
+    put(w, ",\"");
+    put(w, name);
+    put(w, "\":[");
+    while (vxc_rows_next(&view, &first, &second)) {
+        put(w, comma ? ",{" : "{");
+        (void)vxc_text_json_member(&w->output, "node", vxc_slice_of(first));
+        if (pairs) {
+            put_bytes(w, "data", second);
+        }
+        put(w, "}");
+        comma = true;
+    }
+    put(w, "]");
+}
+
+static void put_event(struct watcher *w, const struct vxc_notice *n)
+{
+    put(w, "{\"event\":\"");
+    put(w, event_name(n->type));
+    put(w, "\"");
+    switch (n->watched) {
+    case VXC_WATCHED_MEMBERS:
+        put_bytes(w, "node", n->key);
+        put_bytes(w, "info", n->value);
+        put_number(w, "epoch", n->number);
+        put_view(w, "members", n->view, false);
+        break;
+    case VXC_WATCHED_REGISTRATIONS:
+        put_bytes(w, "address", n->name);
+        put_view(w, "registrations", n->view, true);
+        break;
+    case VXC_WATCHED_COUNTER:
+        put_bytes(w, "name", n->name);
+        put_number(w, "value", n->number);
+        break;
+    case VXC_WATCHED_LOCK:
+        put_bytes(w, "name", n->name);
+        put_number(w, "token", (int64_t)n->token);
+        break;
+    case 0: /* resync */
+        break;
+    default:
+        put_bytes(w, "name", n->name);
+        put_stored(w, "key", n->key);
+        put_stored(w, "value", n->value);
+        break;
+    }
+    put_number(w, "index", (int64_t)n->index);
+    put(w, "}\n");
+}
+
+/* Notes whether a server is there: tell_absence() says it when that lasts. */
+static void note_connection(struct watcher *w, const struct vxc_notice *notice)
+{
+    if (notice->type == VXC_NOTICE_DISCONNECTED) {
+        (void)snprintf(w->why, sizeof w->why, "%s", notice->text);
+        w->alone_since_ms = w->alone_since_ms != 0 ? w->alone_since_ms : vxc_clock_now_ms();
+    } else if (notice->type == VXC_NOTICE_CONNECTED) {
+        if (w->told) {
+            vxc_cli_say(w->cli, "reconnected to the cluster");
+        }
+        w->alone_since_ms = 0;
+        w->told = false;
+    }
+}
+
+static void on_notice(void *data, const struct vxc_notice *notice)
+{
+    struct watcher *w = data;
+
+    note_connection(w, notice);
+    if (notice->type == VXC_NOTICE_SESSION_EXPIRED || notice->type == VXC_NOTICE_SESSION_CLOSED) {
+        w->lost = true;
+        return;
+    }
+    if ((notice->watched == 0 && notice->type != VXC_NOTICE_RESYNC) || w->seen == w->count_max) {
+        return;
+    }
+    put_event(w, notice);
+    w->seen += notice->type != VXC_NOTICE_RESYNC;
+}
+
+/* ---- standard output ---- */
+
+static size_t unwritten(const struct watcher *w)
+{
+    return w->output.size - w->written;
+}
+
+static void write_output(struct watcher *w, size_t size)
+{
+    if (size == 0) {
+        return;
+    }
+    vxc_out_plain(&w->cli->out, vxc_slice(w->output.data + w->written, size));
+    vxc_out_flush_stdout();
+    w->written += size;
+    if (w->written >= unwritten(w)) {
+        memmove(w->output.data, w->output.data + w->written, unwritten(w));
+        w->output.size -= w->written;
+        w->written = 0;
+    }
+}
+
+/* A blocked write would stop the renewal of the session, so output for a slow reader is queued.
+ * Above the limit the write blocks, which slows the server down instead. */
+static void offer_output(struct watcher *w)
+{
+    struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
+    const uint64_t until_ms = vxc_clock_now_ms() + OUTPUT_WAIT_MS;
+
+    while (
+        unwritten(w) > VXC_WATCH_OUTPUT_BYTES_MAX ||
+        (unwritten(w) > 0 && vxc_clock_now_ms() <= until_ms && poll(&out, 1, OUTPUT_WAIT_MS) > 0)) {
+        write_output(w, vxc_min_u64(unwritten(w), PIPE_BUF));
+    }
+}
+
+/* After a signal, only the current line is worth waiting for. */
+static void finish_line(struct watcher *w)
+{
+    size_t size = 0;
+
+    while (size < unwritten(w) && w->output.data[w->written + size++] != '\n') {
+    }
+    write_output(w, size);
+}
+
+/* ---- the command ---- */
+
+static int find_kind(struct vxc_cli *cli, size_t *kind)
+{
+    const char *words[KINDS_COUNT];
+
+    for (*kind = 0; *kind < KINDS_COUNT; (*kind)++) {
+        words[*kind] = kinds[*kind].name;
+        if (strcmp(cli->argv[0], kinds[*kind].name) == 0) {
+            const int more = cli->argc - 1;
+            if (more >= kinds[*kind].args_min && more <= kinds[*kind].args_max) {
+                return 0;
+            }
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s",
+                                more < kinds[*kind].args_min
+                                    ? "missing the name of the object to watch"
+                                    : "too many arguments");
+        }
+    }
+    const char *meant = vxc_text_suggest(cli->argv[0], words, KINDS_COUNT);
+    return vxc_cli_fail(
+        cli, VXC_EXIT_USAGE,
+        "expected map, set, multimap, counter, lock, members or registrations%s%s%s",
+        meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
+        meant != NULL ? "\"?" : "");
+}
+
+/* With --type, or on a terminal in a collection of Vert.x, the watched key gets its type tag. */
+static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request *watch)
+{
+    struct vxc_request read = vxc_request(kinds[kind].contains);
+    struct vxc_bytes *key = read.operation == VXC_CALL_SET_CONTAINS ? &read.value : &read.key;
+    struct vxc_buffer shown = {0};
+    int rv = 0;
+
+    read.name = watch->name;
+    *key = watch->key;
+    typed->accepts_untagged = true;
+    typed->value_tag = typed->key_tag; /* the key of a set is its value */
+    if (typed->encodes) {
+        rv = vxc_typed_encode(typed, &read, "");
+    } else if (!vxc_out_is_interactive(&typed->cli->out) ||
+               !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
+               !vxc_typed_resolve(typed, &read)) {
+        return 0;
+    } else if (!vxc_bytes_equal(*key, watch->key)) {
+        vxc_show_key(&shown, vxc_slice_of(*key), "--key64");
+        vxc_cli_say(typed->cli, "using the key %.*s", (int)shown.size, (const char *)shown.data);
+        vxc_buffer_free(&shown);
+    }
+    watch->key = *key;
+    return rv;
+}
+
+static int add_watch(struct vxc_typed *typed, size_t kind)
+{
+    struct vxc_cli *cli = typed->cli;
+    struct vxc_request request = vxc_request(VXC_CALL_WATCH_ADD);
+    struct vxc_reply reply;
+    int rv = 0;
+
+    request.what = kinds[kind].watched;
+    request.name = vxc_text("");
+    if (cli->argc > 1) {
+        rv = vxc_cli_bytes(cli, cli->argv[1], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                           &request.name);
+    }
+    if (rv == 0 && cli->argc > 2) {
+        rv = vxc_cli_bytes(cli, cli->argv[2], vxc_cli_has(cli, VXC_OPTION_KEY64), false,
+                           &request.key);
+        rv = rv != 0 ? rv : resolve_key(typed, kind, &request);
+    }
+    return rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
+}
+
+/* Returns after how many ms to look again; -1: when something happens. */
+static int64_t tell_absence(struct watcher *w)
+{
+    const uint64_t now_ms = vxc_clock_now_ms();
+
+    if (w->alone_since_ms == 0 || w->told) {
+        return -1;
+    }
+    if (now_ms - w->alone_since_ms < ABSENCE_MS) {
+        return (int64_t)(w->alone_since_ms + ABSENCE_MS - now_ms);
+    }
+    vxc_cli_say(w->cli, "no server is reachable; the watch resumes after reconnecting: %s", w->why);
+    w->told = true;
+    return -1;
+}
+
+/* Until enough was seen, a signal came (its status), or the session ended. */
+static int watch(struct watcher *w, int signals)
+{
+    struct signalfd_siginfo info;
+
+    while ((w->seen < w->count_max && !w->lost) || unwritten(w) > 0) {
+        const int64_t wait_ms = tell_absence(w);
+        const bool has_signal = vxc_cli_poll(w->cli, signals, unwritten(w) > 0 ? 0 : wait_ms);
+
+        offer_output(w);
+        if (ferror(stdout)) {
+            return VXC_EXIT_DONE; /* who reads has enough; finish tells */
+        }
+        if (has_signal && read(signals, &info, sizeof info) > 0) {
+            finish_line(w);
+            return VXC_EXIT_SIGNAL + (int)info.ssi_signo;
+        }
+    }
+    return w->seen < w->count_max
+               ? vxc_cli_fail_code(w->cli, VXC_ESESSION,
+                                   "the session has expired or was closed, so later events are "
+                                   "not delivered; restart the watch")
+               : VXC_EXIT_DONE;
+}
+
+static int run_watch(struct vxc_cli *cli)
+{
+    struct watcher w = {.cli = cli};
+    uint32_t lease_ms;
+    size_t kind;
+    int signals = -1;
+    bool is_new = false;
+    struct vxc_typed typed;
+    int rv = vxc_typed_init(&typed, cli, cli->argc > 2, false);
+
+    rv = rv != 0 ? rv : find_kind(cli, &kind);
+    if (rv == 0 && typed.encodes && kinds[kind].contains == 0) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--type applies only to a map, set or multimap");
+    }
+    if (rv == 0) {
+        rv = vxc_cli_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, UINT64_MAX, &w.count_max);
+    }
+    if (rv == 0) {
+        rv = vxc_cli_lease(cli, &lease_ms);
+    }
+    if (rv == 0) {
+        rv = vxc_namespace_look(cli, &is_new);
+    }
+    if (rv == 0 && is_new) { /* a session lives in one, and may be there before the first writer */
+        vxc_cli_say(cli, "creating the namespace for this watch; it remains after the watch exits");
+    }
+    if (rv == 0) {
+        rv = vxc_cli_signals(cli, 0, &signals);
+    }
+    if (rv == 0) {
+        rv = vxc_cli_session(cli, lease_ms);
+    }
+    if (rv == 0) {
+        cli->data = &w;
+        cli->on_notice = on_notice;
+        rv = add_watch(&typed, kind);
+    }
+    if (rv == 0) {
+        vxc_cli_say(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
+        rv = watch(&w, signals);
+        cli->on_notice = NULL;
+        (void)vxc_client_session_close(cli->client); /* else its lease ends it */
+    }
+    vxc_typed_deinit(&typed);
+    vxc_buffer_free(&w.output);
+    return rv;
+}
+
+const struct vxc_cli_command vxc_watch_commands[] = {
+    {.name = "",
+     .arguments =
+         "map|set|multimap NAME [KEY] | counter|lock NAME | members | registrations [ADDRESS]",
+     .help = "stream changes as JSON lines",
+     .details = "Prints one JSON object per event, regardless of -o, until it is interrupted. "
+                "\"watching\" on standard error confirms that the watch is active. The event "
+                "\"resync\" means that events were missed: read the object again.\n"
+                "\"members\" watches the application nodes that vxc node list shows.",
+     .example = "vxc watch map config\n"
+                "vxc watch map config color --count 1\n"
+                "vxc watch members",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_COUNT, "exit after N events; default: no limit"},
+                         {VXC_OPTION_NAME64, "NAME or ADDRESS is base64-encoded"},
+                         {VXC_OPTION_LEASE, "how long the watch survives without contact with the "
+                                            "cluster, from 100ms to 1h; default 20s"}),
+     .args_min = 1,
+     .args_max = 3,
+     .options = VXC_OPTION_BIT(COUNT) | VXC_OPTION_BIT(LEASE) | VXC_OPTION_BIT(KEY64) |
+                VXC_OPTION_BIT(NAME64) | VXC_OPTION_BIT(TYPE),
+     .run = run_watch},
+    {0},
+};

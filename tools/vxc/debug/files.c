@@ -1,0 +1,128 @@
+/* The data directory: names, sizes and times of its files, and what LMDB says of the state. */
+#include "tools/vxc/debug/debug.h"
+
+#include "base/system/clock.h"
+#include "storage/state/store/stats.h"
+#include "tools/vxc/offline/state_view.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
+
+/* The names that a node or vxc creates, with N for a number. Any of them may have the suffix
+ * ".part". Other names are private. tests/cli/debug.bats compares this list with the source. */
+static const char *const known[] = {
+    /* the data directory */
+    "alone", "clean", "clock", "corruption", "discarded", "discovery", "doctor.tmp", "endpoint",
+    "fenced", "incoming", "install", "lock", "log", "lost-writes", "node", "outgoing", "peers",
+    "port", "restored", "restoring", "snapshots", "spare", "state", "state.damaged-N", "state.new",
+    "vote",
+    /* its subdirectories */
+    "N-N.log", "base-a", "base-b", "compact", "data.mdb", "epoch-N-after-N-last-N", "image",
+    "image.source", "lock.mdb", "old", "part", "vote-a", "vote-b"};
+
+static bool matches(const char *pattern, const char *name)
+{
+    for (; *pattern != '\0'; pattern++) {
+        const size_t size = *pattern == 'N' ? strspn(name, "0123456789") : *pattern == *name;
+
+        if (size == 0) {
+            return false;
+        }
+        name += size;
+    }
+    return *name == '\0' || strcmp(name, ".part") == 0;
+}
+
+static bool is_known(const char *name)
+{
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (matches(known[i], name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_one(const char *folder, const char *name, const struct stat *st, FILE *out)
+{
+    char time[VXC_UTC_TEXT];
+
+    vxc_utc_text(st->st_mtim.tv_sec, time);
+    (void)fprintf(out, "%06o %5u %14lld %14lld %s %s%s\n", (unsigned)st->st_mode,
+                  (unsigned)st->st_uid, (long long)st->st_size, (long long)st->st_blocks * 512,
+                  time, folder, name);
+}
+
+static void write_folder(int folder, const char *path, int depth, unsigned *files, FILE *out)
+{
+    DIR *stream = fdopendir(folder);
+    const struct dirent *entry;
+
+    if (stream == NULL) {
+        (void)fprintf(out, "%s: %s\n", path, strerror(errno));
+        (void)close(folder); /* nothing was read */
+        return;
+    }
+    while ((entry = readdir(stream)) != NULL && *files < FILES_MAX) {
+        const char *name = entry->d_name;
+        struct stat st;
+        const bool shown = is_known(name);
+
+        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+            fstatat(dirfd(stream), name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
+            continue;
+        }
+        ++*files;
+        write_one(path, shown ? name : "(another name)", &st, out);
+        if (S_ISDIR(st.st_mode) && shown && depth < DEPTH_MAX) {
+            char below[PATH_MAX];
+            const int fd = openat(dirfd(stream), name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+            (void)snprintf(below, sizeof below, "%.1000s%s/", path, name);
+            if (fd >= 0) {
+                write_folder(fd, below, depth + 1, files, out);
+            }
+        }
+    }
+    (void)closedir(stream); /* was only read */
+}
+
+void vxc_debug_write_files(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    const int folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    unsigned files = 0;
+
+    (void)fprintf(out, "%s\n%6s %5s %14s %14s %-20s %s\n", d->data, "mode", "owner", "bytes",
+                  "allocated", "modified", "name");
+    if (folder < 0) {
+        (void)fprintf(out, "%s\n", strerror(errno));
+    } else if (d->has_data) {
+        write_folder(folder, "", 0, &files, out);
+    } else {
+        (void)fprintf(out, "not a data directory\n");
+        (void)close(folder); /* nothing was read */
+    }
+}
+
+void vxc_debug_write_state(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    struct vxc_inspection *view = NULL;
+    struct vxc_error err = {0};
+    const int rv = vxc_state_view_open(d->data, &view, &err);
+
+    if (rv == 0) {
+        vxc_store_write_figures(vxc_inspection_env(view), out);
+    }
+    if (vxc_state_view_check(view, rv, &err) != 0) {
+        (void)fprintf(out, "cannot access the state: %s\n", err.text);
+    }
+    (void)fflush(out);
+    vxc_state_view_close(view);
+}

@@ -1,0 +1,207 @@
+/* The options that a node was given, each with where it comes from: of the process that runs, else
+ * of this shell, from which it may have been started. */
+#include "tools/vxc/debug/debug.h"
+
+#include "base/text/settings.h"
+#include "node/config/config.h"
+#include "node/config/view.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+
+enum {
+    NAME_SIZE = 64,
+    VALUE_SIZE_MAX = 600,      /* bytes; the list of a large cluster fits */
+    ALL_SIZE_MAX = 256 * 1024, /* bytes of a command line or an environment */
+};
+
+#define PREFIX "VERTX_CLUSTER_"
+
+struct options {
+    FILE *out;
+    bool given[VXC_OPTIONS_MAX]; /* by a source of higher precedence */
+    char file[PATH_MAX];         /* of --config */
+};
+
+/* The option's row in the table, or -1. */
+static int find(const char *name, struct vxc_config_description *option)
+{
+    for (size_t i = 0; vxc_config_describe(i, option); i++) {
+        if (strcmp(option->name, name) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+/* "VERTX_CLUSTER_NODE_ID" and "node_id" are "node-id". */
+static void plain_name(const char *from, size_t size, char name[NAME_SIZE])
+{
+    if (size > strlen(PREFIX) && strncmp(from, PREFIX, strlen(PREFIX)) == 0) {
+        from += strlen(PREFIX);
+        size -= strlen(PREFIX);
+    }
+    size = size < NAME_SIZE ? size : NAME_SIZE - 1;
+    for (size_t i = 0; i < size; i++) {
+        name[i] = from[i] == '_' ? '-' : (char)tolower((unsigned char)from[i]);
+    }
+    name[size] = '\0';
+}
+
+/* A text of one line, without blanks within: neither a key nor a sentence. */
+static bool is_plain(const char *value)
+{
+    const size_t size = strlen(value);
+
+    return size <= VALUE_SIZE_MAX && strcspn(value, "\r\n\t ") == size;
+}
+
+static void write_row(struct options *o, const char *name, bool is_shown, const char *value,
+                      const char *where, bool is_overridden)
+{
+    (void)fprintf(o->out, "%-22s %-40s %s%s\n", name,
+                  is_shown && is_plain(value) ? value : VXC_DEBUG_LEFT_OUT, where,
+                  is_overridden ? ", overridden" : "");
+}
+
+/* The name of an unknown option may be a secret too. */
+static void write_option(struct options *o, const char *name, const char *value, const char *where)
+{
+    struct vxc_config_description option;
+    const int at = find(name, &option);
+
+    if (at < 0) {
+        write_row(o, "(unknown option)", false, value, where, false);
+        return;
+    }
+    write_row(o, name, !option.is_secret, value, where, o->given[at]);
+    o->given[at] = true;
+}
+
+/* ---- the places ---- */
+
+/* Texts, each with its end, as the kernel has them. */
+static size_t read_texts(int pid, const char *name, char *texts)
+{
+    char path[64];
+    size_t size = 0;
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
+    file = fopen(path, "re");
+    if (file != NULL) {
+        size = fread(texts, 1, ALL_SIZE_MAX, file);
+        (void)fclose(file); /* opened for reading */
+    }
+    texts[size] = '\0';
+    return size;
+}
+
+static void write_flags(struct options *o, const char *texts, size_t size)
+{
+    for (const char *at = texts; at < texts + size; at += strlen(at) + 1) {
+        const size_t length = strcspn(at, "=");
+        struct vxc_config_description option;
+        const char *value = at + length + 1;
+        char name[NAME_SIZE];
+
+        if (strncmp(at, "--", 2) != 0) {
+            continue;
+        }
+        plain_name(at + 2, length - 2, name);
+        if (at[length] != '=' && find(name, &option) >= 0 && option.is_switch) {
+            value = "true";
+        } else if (at[length] != '=') {
+            at = value = value < texts + size ? value : texts + size;
+        }
+        if (strcmp(name, "config") == 0) {
+            write_row(o, name, true, value, "flag", false);
+            (void)snprintf(o->file, sizeof o->file, "%s", value);
+        } else {
+            write_option(o, name, value, "flag");
+        }
+    }
+}
+
+static void write_variable(struct options *o, const char *text)
+{
+    const size_t length = strcspn(text, "=");
+    char variable[NAME_SIZE];
+    char name[NAME_SIZE];
+
+    if (strncmp(text, PREFIX, strlen(PREFIX)) != 0 || text[length] != '=') {
+        return;
+    }
+    (void)snprintf(variable, sizeof variable, "%.*s", (int)length, text);
+    plain_name(text, length, name);
+    if (vxc_config_is_client_variable(variable)) {
+        write_row(o, name, strcmp(name, "endpoints") == 0, text + length + 1, "environment", false);
+    } else {
+        write_option(o, name, text + length + 1, "environment");
+    }
+}
+
+static int on_setting(void *data, unsigned line, const char *written, const char *value,
+                      struct vxc_error *err)
+{
+    char name[NAME_SIZE];
+    char where[32];
+
+    (void)err;
+    plain_name(written, strlen(written), name);
+    (void)snprintf(where, sizeof where, "file, line %u", line);
+    write_option(data, name, value, where);
+    return 0;
+}
+
+/* A relative path is meant from where the node was started. */
+static void write_file(struct options *o, int pid)
+{
+    char path[PATH_MAX + 64];
+    struct vxc_buffer text = {0};
+    struct vxc_error err = {0};
+
+    if (o->file[0] == '\0') {
+        return;
+    }
+    if (o->file[0] == '/') {
+        (void)snprintf(path, sizeof path, "%s", o->file);
+    } else {
+        (void)snprintf(path, sizeof path, "/proc/%d/cwd/%s", pid, o->file);
+    }
+    if (vxc_settings_read(path, &text, on_setting, o, &err) != 0) {
+        (void)fprintf(o->out, "cannot read the --config file\n"); /* err may quote a line */
+    }
+    vxc_buffer_free(&text);
+}
+
+extern char **environ;
+
+void vxc_debug_write_options(void *data, FILE *out)
+{
+    static char texts[ALL_SIZE_MAX + 1];
+    const struct vxc_doctor *d = data;
+    struct options o = {.out = out};
+
+    if (d->pid == 0) {
+        (void)fprintf(out, "No visible node is running on %s. Variables of the calling shell:\n",
+                      d->data);
+        for (char **one = environ; *one != NULL; one++) {
+            write_variable(&o, *one);
+        }
+        return;
+    }
+    (void)fprintf(out, "Options of process %d; all others have their defaults:\n", d->pid);
+    write_flags(&o, texts, read_texts(d->pid, "cmdline", texts));
+    const size_t size = read_texts(d->pid, "environ", texts);
+    for (const char *at = texts; at < texts + size; at += strlen(at) + 1) {
+        write_variable(&o, at);
+    }
+    if (size == 0) {
+        (void)fprintf(
+            out,
+            "cannot read the process environment; run as root or as the user that runs vxcd\n");
+    }
+    write_file(&o, d->pid);
+}

@@ -1,0 +1,257 @@
+/* The volume of the data directory: what kind it is, and how long its room lasts. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "storage/disk/capacity.h"
+#include "storage/disk/volume.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+enum {
+    PATIENCE_MS = 3000,    /* for the volume to answer: a dead server of files never does */
+    DAY_S = 24 * 3600,     /* growth within a day says nothing of the next one */
+    LASTS_DAYS_MIN = 14,   /* time to buy a disk */
+    CRITICAL_SEGMENTS = 4, /* of free space; below that, writes can be rejected at any moment */
+    USUAL_SEGMENTS = 4,    /* of a log that retains nothing */
+    YEARS_DAYS = 730,      /* nobody plans for longer */
+    INODES_MIN = 100,      /* a node has some thirty files */
+};
+
+/* Bytes; less leaves no space for data on any file system. */
+#define ROOM_CRITICAL (64ull * VXC_MIB)
+/* Within this, a load that the state cannot follow uses up the disk in a minute. */
+#define ROOM_LOW (1024ull * VXC_MIB)
+
+struct sight {
+    int error; /* errno of what failed */
+    enum vxc_volume kind;
+    char type[VXC_VOLUME_TYPE_SIZE];
+    char options[256]; /* of the mount */
+    bool read_only;
+    uint64_t free_bytes;
+    uint64_t segment_bytes;     /* of a Raft log on this file system */
+    uint64_t files, free_files; /* 0, 0 = it does not count them */
+    uint64_t state_bytes;       /* on the disk */
+    int64_t age_s;              /* of the data; 0 = not known */
+};
+
+/* ---- what there is to see; in a process of its own ---- */
+
+/* The options with which the device is mounted: the first and the last of a line such as
+ * "36 35 98:0 / /srv rw,noatime shared:1 - ext4 /dev/sdb1 rw,nobarrier". */
+static void find_options(dev_t device, char *options, size_t size)
+{
+    FILE *mounts = fopen("/proc/self/mountinfo", "re");
+    char line[8192];
+
+    while (mounts != NULL && fgets(line, sizeof line, mounts) != NULL) {
+        const char *last = strrchr(line, ' ');
+        unsigned above, below;
+
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        if (last != NULL && sscanf(line, "%*u %*u %u:%u", &above, &below) == 2 &&
+            makedev(above, below) == device) {
+            (void)snprintf(options, size, ",%.*s,", (int)strcspn(last + 1, "\n"), last + 1);
+        }
+    }
+    if (mounts != NULL) {
+        (void)fclose(mounts); /* opened for reading */
+    }
+}
+
+/* The folder of the log is made once, when the data begin. */
+static int64_t age_of(int folder)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    struct statx st;
+
+    return statx(folder, "log", 0, STATX_BTIME, &st) == 0 && (st.stx_mask & STATX_BTIME) != 0
+               ? (int64_t)(clock->wall_us(clock->data) / 1000000) - st.stx_btime.tv_sec
+               : 0;
+}
+
+/* The log beyond its usual segments, which the node releases when it needs the space. */
+static uint64_t reclaimable_log_bytes(int folder, uint64_t segment_bytes)
+{
+    const int fd = openat(folder, "log", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    uint64_t bytes = 0;
+    struct stat st;
+
+    if (dir == NULL) {
+        return 0; /* the descriptor is closed when this process exits */
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        bytes += fstatat(fd, entry->d_name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
+    }
+    (void)closedir(dir);
+    return bytes - vxc_min_u64(bytes, USUAL_SEGMENTS * segment_bytes);
+}
+
+static void look(void *data, FILE *out)
+{
+    const char *path = data;
+    struct sight s = {0};
+    const int folder = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    struct statvfs fs;
+    struct stat st;
+
+    if (folder < 0 || fstatvfs(folder, &fs) != 0 || fstat(folder, &st) != 0) {
+        s.error = errno;
+    } else {
+        s.kind = vxc_volume_of(folder, s.type);
+        find_options(st.st_dev, s.options, sizeof s.options);
+        s.read_only = (fs.f_flag & ST_RDONLY) != 0;
+        s.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+        s.segment_bytes = vxc_capacity_segment_bytes(
+            (struct vxc_capacity){.total = (uint64_t)fs.f_blocks * fs.f_frsize});
+        if (s.free_bytes >= CRITICAL_SEGMENTS * s.segment_bytes) {
+            s.free_bytes += reclaimable_log_bytes(folder, s.segment_bytes);
+        }
+        s.files = fs.f_files;
+        s.free_files = fs.f_favail;
+        s.state_bytes =
+            fstatat(folder, "state/data.mdb", &st, 0) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+        s.age_s = age_of(folder);
+    }
+    (void)fwrite(&s, sizeof s, 1, out);
+}
+
+/* ---- the kind ---- */
+
+static bool is_type(const struct sight *s, const char *names)
+{
+    return s->type[0] != '\0' && strstr(names, s->type) != NULL;
+}
+
+static void advise_to_move(struct vxc_doctor *d)
+{
+    if (d->has_data) {
+        vxc_doctor_do(d,
+                      "stop the node, copy the whole data directory to a local disk, and start the "
+                      "node there",
+                      "cp -a %s /ANOTHER/DISK/", d->word);
+    } else {
+        vxc_doctor_do(d, "choose a local disk and check it",
+                      "df -hT -x tmpfs -x overlay; vxc doctor --data /ANOTHER/DISK");
+    }
+}
+
+static void judge_kind(struct vxc_doctor *d, const struct sight *s)
+{
+    if (s->kind == VXC_VOLUME_REMOTE) {
+        vxc_doctor_find(
+            d, VXC_CRITICAL, "file system",
+            "%s is on a network file system (%s), which lacks the guarantees that a node needs",
+            d->data, s->type);
+    } else if (is_type(s, "tmpfs ramfs")) {
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
+                        "%s is in memory (%s): the data is lost when the host restarts", d->data,
+                        s->type);
+    } else if (is_type(s, "overlay aufs fuse.fuse-overlayfs")) {
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
+                        "%s is in a container's writable layer (%s): the data is deleted with the "
+                        "container; mount a volume there",
+                        d->data, s->type);
+    } else if (s->kind == VXC_VOLUME_DOUBTFUL) {
+        vxc_doctor_find(d, VXC_WARNING, "file system",
+                        "%s is on %s, which may lose data even after fsync", d->data, s->type);
+    } else {
+        vxc_doctor_well(d, "file system", "%s", s->type[0] != '\0' ? s->type : "local");
+        return;
+    }
+    advise_to_move(d);
+}
+
+static void judge_mount(struct vxc_doctor *d, const struct sight *s)
+{
+    if (s->read_only) {
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
+                        "%s is mounted read-only, possibly because of disk errors", d->data);
+        vxc_doctor_do(d, "check the kernel log",
+                      "dmesg | grep -i -e error -e remount | tail -n 30");
+    }
+    if (strstr(s->options, ",nobarrier,") != NULL || strstr(s->options, ",barrier=0,") != NULL) {
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
+                        "the volume of %s is mounted without write barriers: a power failure can "
+                        "lose acknowledged writes",
+                        d->data);
+        vxc_doctor_do(d, "remount it with barriers, and update /etc/fstab",
+                      "mount -o remount,barrier=1 \"$(findmnt -no TARGET -T %s)\"", d->word);
+    }
+}
+
+/* ---- the room ---- */
+
+/* Days until the state has filled the volume, if it goes on to grow as it did; -1 = nobody knows,
+ * or it does not grow. */
+static int64_t lasts_days(const struct sight *s)
+{
+    const uint64_t a_day = s->age_s < DAY_S ? 0 : s->state_bytes / (uint64_t)(s->age_s / DAY_S);
+
+    return a_day == 0 ? -1 : (int64_t)(s->free_bytes / a_day);
+}
+
+static void judge_room(struct vxc_doctor *d, const struct sight *s)
+{
+    const struct vxc_doctor_size room = vxc_doctor_size(s->free_bytes);
+    char lasts[64] = "";
+    const int64_t days = lasts_days(s);
+
+    if (days >= YEARS_DAYS) {
+        (void)snprintf(lasts, sizeof lasts, "; enough for years at the average growth rate");
+    } else if (days >= 0) {
+        (void)snprintf(lasts, sizeof lasts, "; enough for %lld days at the average growth rate",
+                       (long long)days);
+    }
+    if (s->free_bytes < ROOM_CRITICAL || s->free_bytes < CRITICAL_SEGMENTS * s->segment_bytes) {
+        vxc_doctor_find(d, VXC_CRITICAL, "room",
+                        "%s free for %s: the node has little or no space for new data%s", room.text,
+                        d->data, lasts);
+    } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
+        vxc_doctor_find(d, VXC_WARNING, "room", "only %s free for %s%s", room.text, d->data, lasts);
+    } else if (s->files > 0 && s->free_files < INODES_MIN) {
+        vxc_doctor_find(d, VXC_CRITICAL, "room", "the volume of %s has only %llu free inodes",
+                        d->data, (unsigned long long)s->free_files);
+    } else {
+        vxc_doctor_well(d, "room", "%s free%s", room.text, lasts);
+        return;
+    }
+    vxc_doctor_do(d, "find out what uses the disk space",
+                  "du -xh \"$(findmnt -no TARGET -T %s)\" 2>/dev/null | sort -h | tail -n 20",
+                  d->word);
+}
+
+void vxc_doctor_check_disk(struct vxc_doctor *d)
+{
+    struct vxc_buffer got = {0};
+    struct sight s = {.error = EIO};
+    const enum vxc_apart end = vxc_apart(look, d->data, PATIENCE_MS, &got);
+
+    if (end == VXC_APART_DONE && got.size == sizeof s) {
+        memcpy(&s, got.data, sizeof s);
+    }
+    vxc_buffer_free(&got);
+    if (end == VXC_APART_HANGS) {
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
+                        "the volume of %s did not respond within %d s", d->data,
+                        PATIENCE_MS / 1000);
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
+    } else if (s.error != 0) {
+        vxc_doctor_unknown(d, "file system", "%s: %s; run as root or as the user that runs vxcd",
+                           d->data, strerror(s.error));
+    } else {
+        judge_kind(d, &s);
+        judge_mount(d, &s);
+        judge_room(d, &s);
+    }
+}

@@ -1,0 +1,196 @@
+/* How long a flush takes: each write waits for one.
+ *
+ * A file of its own beside the log is written as the log writes: whole blocks of a range that was
+ * written before, past the page cache, each made durable before the next. It is FILE_SIZE
+ * bytes long, and with all that is written over it the disk gets one MiB, behind everybody else's
+ * requests. The file is removed by the process that made it, also when that is told to end,
+ * and by its parent when that is not there any more.
+ */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/limits.h"
+#include "base/system/clock.h"
+#include "storage/disk/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define FILE_NAME "doctor.tmp"
+
+enum {
+    BLOCKS = 56,
+    FILE_SIZE = BLOCKS * 4096,
+    FLUSHES = 200,       /* so many blocks are written and flushed … */
+    MEASURE_PARTS = 4,   /* … or as many as a part of the patience allows */
+    PAUSE_MS = 2,        /* between two of them, for whoever else needs the disk */
+    LOWEST_OF_CLASS = 7, /* of the eight levels of the usual class of requests */
+};
+static_assert(BLOCKS * VXC_LOG_BLOCK_SIZE == FILE_SIZE, "whole blocks");
+
+/* µs: a hard disk takes 15,000 and works. From the first on every write is felt by people,
+ * from the second on now and then one, and a vote is late for an election. */
+#define USUAL_SLOW_US 20000u
+#define WORST_SLOW_US 100000u
+
+struct figures {
+    int error; /* errno of what failed; 0 = nothing */
+    unsigned count;
+    uint64_t p50_us;
+    uint64_t p99_us;
+    uint64_t max_us;
+};
+
+static int by_size(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+/* Requests of this process come after those of others. Its turns on the processor do not: they are
+ * few, and waiting for one would count as the disk's time. */
+static void stand_behind(void)
+{
+    enum { WHO_PROCESS = 1, CLASS_USUAL = 2, CLASS_SHIFT = 13 };
+
+    (void)syscall(SYS_ioprio_set, WHO_PROCESS, 0, CLASS_USUAL << CLASS_SHIFT | LOWEST_OF_CLASS);
+}
+
+static int write_blocks(int fd, unsigned patience_ms, struct figures *f)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    const uint64_t until_ms = vxc_clock_ms(clock) + patience_ms / MEASURE_PARTS;
+    void *block = vxc_disk_memory(VXC_LOG_BLOCK_SIZE);
+    uint64_t took_us[FLUSHES];
+    int rv = block == NULL ? -1 : 0;
+
+    if (block != NULL) {
+        memset(block, 'd', VXC_LOG_BLOCK_SIZE);
+    }
+    while (rv == 0 && f->count < FLUSHES && !vxc_apart_is_over() &&
+           (f->count == 0 || vxc_clock_ms(clock) < until_ms)) {
+        const uint64_t at = (uint64_t)(f->count % BLOCKS) * VXC_LOG_BLOCK_SIZE;
+        const uint64_t began_ns = clock->monotonic_ns(clock->data);
+
+        rv = vxc_disk_write(fd, at, block, VXC_LOG_BLOCK_SIZE);
+        rv = rv != 0 ? rv : fdatasync(fd);
+        took_us[f->count] = (clock->monotonic_ns(clock->data) - began_ns) / 1000;
+        f->count += rv == 0;
+        (void)poll(NULL, 0, PAUSE_MS);
+    }
+    f->error = rv == 0 ? 0 : errno;
+    vxc_disk_memory_free(block);
+    if (f->count > 0) {
+        qsort(took_us, f->count, sizeof took_us[0], by_size);
+        f->p50_us = took_us[f->count / 2];
+        f->p99_us = took_us[(f->count * 99 + 99) / 100 - 1];
+        f->max_us = took_us[f->count - 1];
+    }
+    return rv;
+}
+
+static void measure(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    struct figures f = {0};
+    bool reserved;
+    int fd = -1;
+    int folder;
+    int rv;
+
+    stand_behind();
+    folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    rv = folder < 0 ? -1 : 0;
+    if (rv == 0) {
+        (void)unlinkat(folder, FILE_NAME, 0); /* left by one that was killed, if at all */
+        rv = vxc_disk_open_block(folder, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
+    }
+    if (rv == 0) {
+        rv = vxc_disk_allocate(fd, FILE_SIZE, &reserved);
+        rv = rv != 0 ? rv : vxc_disk_zero(fd, 0, FILE_SIZE);
+        rv = rv != 0 ? rv : fdatasync(fd);
+        f.error = rv == 0 ? 0 : errno;
+        if (rv == 0) {
+            (void)write_blocks(fd, d->patience_ms, &f);
+        }
+        (void)unlinkat(folder, FILE_NAME, 0); /* it was there */
+        (void)close(fd);                      /* nobody needs what is in it */
+    } else {
+        f.error = errno;
+    }
+    (void)fwrite(&f, sizeof f, 1, out);
+}
+
+/* ---- the judgement ---- */
+
+static void judge(struct vxc_doctor *d, const struct figures *f)
+{
+    const double p50 = (double)f->p50_us / 1000, p99 = (double)f->p99_us / 1000;
+
+    if (f->p50_us < USUAL_SLOW_US && f->p99_us < WORST_SLOW_US) {
+        vxc_doctor_well(d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50, p99,
+                        vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text, d->data);
+        return;
+    }
+    vxc_doctor_find(d, f->p50_us < USUAL_SLOW_US ? VXC_NOTICE : VXC_WARNING, "flushes",
+                    "the disk of %s is slow: fsync p50 %.1f ms, p99 %.1f ms, max %.1f ms; every "
+                    "write waits for an fsync",
+                    d->data, p50, p99, (double)f->max_us / 1000);
+    vxc_doctor_do(d, "check the I/O pressure, then measure another disk",
+                  "cat /proc/pressure/io; vxc doctor --data /ANOTHER/DISK");
+}
+
+/* What the node itself has seen, where we may not write. */
+static void judge_by_node(struct vxc_doctor *d, int error)
+{
+    const json_t *log = json_object_get(d->status, "log");
+
+    if (log == NULL) {
+        vxc_doctor_unknown(d, "flushes", "%s: %s; run as root or as the user that runs vxcd",
+                           d->data, strerror(error));
+        return;
+    }
+    vxc_doctor_unknown(d, "flushes",
+                       "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
+                       "ms since it started",
+                       d->data, strerror(error),
+                       (double)vxc_status_number(log, "flush_us_last") / 1000,
+                       (double)vxc_status_number(log, "flush_us_max") / 1000);
+}
+
+void vxc_doctor_check_flushes(struct vxc_doctor *d)
+{
+    char path[PATH_MAX + 16];
+    struct vxc_buffer got = {0};
+    struct figures f = {0};
+    const enum vxc_apart end = vxc_apart(measure, d, d->patience_ms, &got);
+
+    if (end == VXC_APART_FAILED) {
+        (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data);
+        (void)unlink(path); /* the other one could not; it may not have come so far */
+    }
+    if (end == VXC_APART_DONE && got.size == sizeof f) {
+        memcpy(&f, got.data, sizeof f);
+    }
+    vxc_buffer_free(&got);
+    if (end == VXC_APART_HANGS) {
+        vxc_doctor_find(d, VXC_CRITICAL, "flushes",
+                        "the disk of %s is unresponsive: fsync did not complete within %.1f s",
+                        d->data, d->patience_ms / 1000.0);
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
+    } else if (f.error == ENOSPC || f.error == EDQUOT || f.error == EROFS) {
+        vxc_doctor_unknown(d, "flushes", "%s: %s", d->data, strerror(f.error));
+    } else if (f.error != 0 && f.error != EACCES && f.error != EPERM) {
+        vxc_doctor_find(d, VXC_CRITICAL, "flushes", "a test write to %s failed: %s", d->data,
+                        strerror(f.error));
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
+    } else if (f.error != 0 || f.count == 0) {
+        judge_by_node(d, f.error == 0 ? EAGAIN : f.error);
+    } else {
+        judge(d, &f);
+    }
+}

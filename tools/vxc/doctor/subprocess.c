@@ -1,0 +1,150 @@
+/* Work that may hang or crash: a disk that does not answer holds up whoever asks it, and a damaged
+ * file that is mapped ends him. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/system/clock.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    PIECE_SIZE = 16 * 1024, /* bytes read at a time */
+    TIDY_MS = 300,          /* to remove its files, once it was told to end */
+};
+
+static volatile sig_atomic_t over;
+
+static void on_end(int number)
+{
+    (void)number;
+    over = 1;
+}
+
+bool vxc_apart_is_over(void)
+{
+    return over != 0;
+}
+
+/* The signals that end a process tell this one to tidy up; so does the end of its parent. */
+static void listen_to_the_end(pid_t parent)
+{
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
+    const struct sigaction action = {.sa_handler = on_end};
+    sigset_t none;
+
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        (void)sigaction(numbers[i], &action, NULL); /* these numbers are good */
+    }
+    (void)signal(SIGPIPE, SIG_IGN); /* the same */
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (getppid() != parent) {
+        over = 1;
+    }
+}
+
+static void do_work(void (*work)(void *data, FILE *out), void *data, int to, pid_t parent)
+{
+    FILE *out = fdopen(to, "w");
+
+    listen_to_the_end(parent);
+    if (out == NULL) {
+        _exit(1);
+    }
+    work(data, out);
+    _exit(fclose(out) == 0 ? 0 : 1);
+}
+
+/* Until the other end is closed; false when the time is over. */
+static bool collect(int from, uint64_t until_ms, struct vxc_buffer *got)
+{
+    for (;;) {
+        const uint64_t now_ms = vxc_clock_now_ms();
+        struct pollfd p = {.fd = from, .events = POLLIN};
+        ssize_t size;
+
+        if (now_ms >= until_ms || vxc_buffer_reserve(got, PIECE_SIZE) != 0) {
+            return false;
+        }
+        if (poll(&p, 1, (int)(until_ms - now_ms)) <= 0) {
+            continue;
+        }
+        size = read(from, got->data + got->size, PIECE_SIZE);
+        if (size == 0 || (size < 0 && errno != EINTR)) {
+            return true;
+        }
+        got->size += size > 0 ? (size_t)size : 0;
+    }
+}
+
+static bool ends_within(pid_t pid, unsigned patience_ms, int *status)
+{
+    const uint64_t until_ms = vxc_clock_now_ms() + patience_ms;
+
+    while (waitpid(pid, status, WNOHANG) == 0) {
+        if (vxc_clock_now_ms() >= until_ms) {
+            return false;
+        }
+        (void)poll(NULL, 0, 5);
+    }
+    return true;
+}
+
+enum vxc_apart vxc_apart(void (*work)(void *data, FILE *out), void *data, unsigned patience_ms,
+                         struct vxc_buffer *got)
+{
+    const pid_t parent = getpid();
+    int status = 0;
+    int ends[2];
+    bool done;
+    pid_t pid;
+
+    if (pipe(ends) != 0) {
+        return VXC_APART_FAILED;
+    }
+    pid = fork();
+    if (pid == 0) {
+        (void)close(ends[0]); /* carries nothing for us */
+        do_work(work, data, ends[1], parent);
+    }
+    (void)close(ends[1]); /* the same */
+    done = pid > 0 && collect(ends[0], vxc_clock_now_ms() + patience_ms, got);
+    (void)close(ends[0]); /* read from only */
+    if (pid < 0) {
+        return VXC_APART_FAILED;
+    }
+    if (!done) {
+        (void)kill(pid, SIGTERM); /* it is ours, and not waited for yet */
+    }
+    if (!ends_within(pid, TIDY_MS, &status)) {
+        return VXC_APART_HANGS; /* it tidies up and ends as soon as what holds it up is over */
+    }
+    return !done ? VXC_APART_HANGS : WIFEXITED(status) ? VXC_APART_DONE : VXC_APART_FAILED;
+}
+
+bool vxc_apart_line(const char *path, const char *name, char *value, size_t size)
+{
+    const size_t name_size = strlen(name);
+    FILE *file = fopen(path, "re");
+    char line[512];
+    bool found = false;
+
+    while (file != NULL && !found && fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, name, name_size) == 0) {
+            const char *at = line + name_size + strspn(line + name_size, ": \t");
+
+            (void)snprintf(value, size, "%.*s", (int)strcspn(at, "\n"), at);
+            found = true;
+        }
+    }
+    if (file != NULL) {
+        (void)fclose(file); /* opened for reading */
+    }
+    return found;
+}

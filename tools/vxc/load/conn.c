@@ -1,0 +1,404 @@
+#include "tools/vxc/load/internal.h"
+
+#include "base/crc.h"
+#include "client/self.h"
+#include "wire/frame.h"
+#include "wire/message.h"
+
+#include <errno.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+/* ---- requests ---- */
+
+static bool may_issue(const struct load *l)
+{
+    if (l->phase == PHASE_FILL) {
+        return l->issued < l->options->keys;
+    }
+    return l->now_ns < l->end_ns && (l->options->count == 0 || l->issued < l->options->count);
+}
+
+int vxc_load_out_of_memory(struct load *l)
+{
+    return vxc_error_set(l->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
+}
+
+/* Fills the pipeline of a connection, as far as its output stays small. */
+static int issue(struct load *l, struct load_conn *c)
+{
+    const size_t room = vxc_load_request_size_max(l->options);
+    const uint64_t before = c->sent;
+
+    while (c->sent - c->answered < l->window && c->out.size < VXC_MIB && may_issue(l)) {
+        if (c->out.capacity - c->out.size < room && vxc_buffer_reserve(&c->out, room) != VXC_OK) {
+            return vxc_load_out_of_memory(l);
+        }
+        if (l->phase == PHASE_FILL) {
+            vxc_load_put_fill(&l->ops, l->issued, ++c->request_id, &c->out);
+        } else {
+            vxc_load_put_request(&l->ops, c->index, c->sent, ++c->request_id, &c->out);
+        }
+        c->sent++;
+        l->issued++;
+    }
+    if (c->sent > before) {
+        c->batches[c->end++ % l->window_max] =
+            (struct batch){.ns = l->now_ns, .left = c->sent - before};
+    }
+    return VXC_OK;
+}
+
+/* ---- the socket ---- */
+
+static int fail_conn(struct load *l, const struct load_conn *c, const char *what)
+{
+    return vxc_error_set(l->err, VXC_ECLOSED, "connection %u: %s", c->index, what);
+}
+
+static int flush(struct load *l, struct load_conn *c)
+{
+    struct vxc_buffer *out = c->tls == NULL ? &c->out : &c->sealed;
+
+    while (c->out_sent < out->size) {
+        const ssize_t n =
+            send(c->fd, out->data + c->out_sent, out->size - c->out_sent, MSG_NOSIGNAL);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n < 0 && errno != EAGAIN) {
+            return fail_conn(l, c, strerror(errno));
+        }
+        if (n < 0) {
+            break;
+        }
+        c->out_sent += (size_t)n;
+    }
+    const bool wants_write = c->out_sent < out->size;
+    if (!wants_write) {
+        out->size = c->out_sent = 0;
+    }
+    if (wants_write != c->wants_write) {
+        struct epoll_event e = {.events = EPOLLIN | (wants_write ? EPOLLOUT : 0), .data.ptr = c};
+        c->wants_write = wants_write;
+        (void)epoll_ctl(l->epoll, EPOLL_CTL_MOD, c->fd, &e); /* a known descriptor */
+    }
+    return VXC_OK;
+}
+
+static int send_message(struct load *l, struct load_conn *c, const struct vxc_message *m)
+{
+    return vxc_message_frame(m, VXC_FRAME_REQUEST, ++c->request_id, &c->out) == VXC_OK
+               ? VXC_OK
+               : vxc_load_out_of_memory(l);
+}
+
+/* ---- replies ---- */
+
+static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
+                        struct vxc_slice why)
+{
+    return vxc_error_set(l->err,
+                         code == VXC_EDENIED || code == VXC_ELIMIT ? (int)code : VXC_ECLOSED,
+                         "connection %u: rejected by the server: %.*s", c->index, (int)why.size,
+                         why.size > 0 ? (const char *)why.data : "");
+}
+
+static int on_handshake(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+{
+    struct vxc_message m;
+
+    if (vxc_message_decode(frame->kind, frame->payload, &m) != VXC_OK) {
+        return fail_conn(l, c, "rejected by the server");
+    }
+    if (frame->kind == VXC_KIND_ERROR_REPLY) {
+        return fail_refused(l, c, m.error_reply.code, m.error_reply.message);
+    }
+    if (frame->kind == VXC_KIND_HELLO_REPLY && m.hello_reply.refusal.size > 0) {
+        return fail_refused(l, c, VXC_EDENIED, m.hello_reply.refusal);
+    }
+    if (c->stage == STAGE_HELLO && l->options->op == VXC_LOAD_LOCK) {
+        m = (struct vxc_message){.kind = VXC_KIND_SESSION_OPEN};
+        m.session_open.name = vxc_slice_of_string("vxc bench");
+        c->stage = STAGE_SESSION;
+        return send_message(l, c, &m);
+    }
+    c->stage = STAGE_RUNNING;
+    l->running++;
+    return VXC_OK;
+}
+
+static void count_fault(struct vxc_load_report *r, int code)
+{
+    unsigned i = 0;
+
+    while (i < r->faults_count && r->faults[i].code != code && i < VXC_LOAD_FAULTS_MAX - 1) {
+        i++;
+    }
+    if (i == r->faults_count) {
+        r->faults[r->faults_count++].code = code;
+    }
+    r->faults[i].count++;
+    r->errors++;
+}
+
+/* Answers to requests of one moment that come at one moment have one latency. */
+static void take_latency(struct load *l, struct load_conn *c, uint64_t count)
+{
+    while (count > 0) {
+        struct batch *b = &c->batches[c->first % l->window_max];
+        const uint64_t now = count < b->left ? count : b->left;
+        if (l->phase == PHASE_MEASURE) {
+            vxc_histogram_record_many(&l->report->latency_ns, l->now_ns - b->ns, now);
+        }
+        b->left -= now;
+        count -= now;
+        c->first += b->left == 0;
+    }
+}
+
+static int fail_fill(struct load *l, const struct vxc_frame *frame, int code)
+{
+    struct vxc_slice why = vxc_slice_of_string(vxc_strerror(code));
+    struct vxc_message m;
+
+    if (frame->kind == VXC_KIND_ERROR_REPLY &&
+        vxc_message_decode(frame->kind, frame->payload, &m) == VXC_OK &&
+        m.error_reply.message.size > 0) {
+        why = m.error_reply.message;
+    }
+    return vxc_error_set(l->err, code, "filling map bench: %.*s", (int)why.size,
+                         (const char *)why.data);
+}
+
+static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+{
+    int code;
+
+    if (c->sent == c->answered ||
+        frame->request_id != c->request_id - (uint32_t)(c->sent - c->answered) + 1) {
+        (void)vxc_error_set(l->err, VXC_EPROTO, "connection %u: received a response out of order",
+                            c->index);
+        return VXC_EPROTO;
+    }
+    if (l->phase == PHASE_FILL) {
+        code = vxc_load_judge_fill(frame);
+        if (code != VXC_OK) {
+            return fail_fill(l, frame, code);
+        }
+    } else {
+        code = vxc_load_judge(&l->ops, c->index, c->answered, frame);
+        if (code == VXC_ENOTPRIMARY) { /* nothing that follows would measure anything */
+            return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
+        }
+        if (code != VXC_OK) {
+            count_fault(l->report, code);
+        } else {
+            l->second_successes++;
+        }
+    }
+    c->answered++;
+    l->answered++;
+    return VXC_OK;
+}
+
+static int on_frame(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+{
+    if (c->stage < STAGE_RUNNING) {
+        return on_handshake(l, c, frame);
+    }
+    return (frame->flags & VXC_FRAME_EVENT) != 0 ? VXC_OK : on_answer(l, c, frame);
+}
+
+static int bad_frame(struct load *l, const struct load_conn *c, int code)
+{
+    return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
+}
+
+/* The rest of a large frame: sums up what is there. */
+static int pass(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+{
+    struct passing *p = &c->passing;
+    const size_t size = p->left < bytes->size ? p->left : bytes->size;
+    struct vxc_frame frame;
+    uint32_t checksum;
+    int rv;
+
+    p->crc = vxc_crc32(p->crc, bytes->data, size);
+    p->left -= (uint32_t)size;
+    *bytes = vxc_slice(bytes->data + size, bytes->size - size);
+    if (p->left > 0) {
+        return VXC_OK;
+    }
+    rv = vxc_frame_decode_head(vxc_slice(p->head, VXC_LOAD_HEAD_SIZE), VXC_FRAME_SIZE_MAX, &frame,
+                               &checksum);
+    if (rv == VXC_OK && checksum != p->crc) {
+        rv = VXC_ECRC;
+    }
+    return rv == VXC_OK ? on_frame(l, c, &frame) : bad_frame(l, c, rv);
+}
+
+/* `bytes` ends within a frame of `need` bytes, of which it holds at least VXC_LOAD_HEAD_SIZE. */
+static void begin_passing(struct load_conn *c, struct vxc_slice *bytes, uint32_t need)
+{
+    struct passing *p = &c->passing;
+
+    memcpy(p->head, bytes->data, VXC_LOAD_HEAD_SIZE);
+    p->crc =
+        vxc_crc32(0, bytes->data + VXC_FRAME_CHECKED_FROM, bytes->size - VXC_FRAME_CHECKED_FROM);
+    p->left = need - (uint32_t)bytes->size;
+    *bytes = vxc_slice(bytes->data + bytes->size, 0);
+}
+
+/* Takes the whole frames off the front of `bytes`. */
+static int take_frames(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+{
+    int rv = c->passing.left > 0 ? pass(l, c, bytes) : VXC_OK;
+
+    while (rv == VXC_OK) {
+        struct vxc_frame frame;
+        uint32_t need;
+        rv = vxc_frame_decode(*bytes, VXC_FRAME_SIZE_MAX, &frame, &need);
+        if (rv == VXC_EBUSY) {
+            if (need > VXC_LOAD_REST_MAX && bytes->size >= VXC_LOAD_HEAD_SIZE) {
+                begin_passing(c, bytes, need);
+            }
+            return VXC_OK;
+        }
+        if (rv != VXC_OK) {
+            return bad_frame(l, c, rv);
+        }
+        *bytes = vxc_slice(bytes->data + frame.size, bytes->size - frame.size);
+        rv = on_frame(l, c, &frame);
+    }
+    return rv;
+}
+
+/* `size` bytes lie in the common buffer, behind the room for the unfinished frame that this
+ * connection kept. */
+static int take_input(struct load *l, struct load_conn *c, size_t size)
+{
+    const size_t kept = c->rest.size;
+    const uint64_t answered = c->answered;
+    struct vxc_slice bytes;
+    int rv;
+
+    if (kept > 0) {
+        memcpy(l->input, c->rest.data, kept);
+        vxc_buffer_clear(&c->rest);
+    }
+    bytes = vxc_slice(l->input, kept + size);
+    rv = take_frames(l, c, &bytes);
+    take_latency(l, c, c->answered - answered);
+    if (rv == VXC_OK && vxc_buffer_append(&c->rest, bytes.data, bytes.size) != VXC_OK) {
+        rv = vxc_load_out_of_memory(l);
+    }
+    return rv;
+}
+
+/* The same for what came within TLS. */
+static int take_sealed(struct load *l, struct load_conn *c, struct vxc_slice in)
+{
+    size_t got;
+    int rv;
+
+    do {
+        rv = vxc_tls_open(c->tls, &in, l->input + c->rest.size, VXC_LOAD_READ_SIZE, &got, l->err);
+        rv = rv != VXC_OK || got == 0 ? rv : take_input(l, c, got);
+    } while (rv == VXC_OK && got == VXC_LOAD_READ_SIZE);
+    return rv;
+}
+
+/* All connections read into one buffer. */
+static int read_conn(struct load *l, struct load_conn *c)
+{
+    uint8_t *to = c->tls == NULL ? l->input + c->rest.size : l->sealed;
+    const ssize_t got = recv(c->fd, to, VXC_LOAD_READ_SIZE, 0);
+
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return VXC_OK;
+    }
+    if (got <= 0) {
+        return fail_conn(l, c, got == 0 ? "closed by the server" : strerror(errno));
+    }
+    l->now_ns = l->heard_ns = l->clock->monotonic_ns(l->clock->data);
+    return c->tls == NULL ? take_input(l, c, (size_t)got)
+                          : take_sealed(l, c, vxc_slice(to, (size_t)got));
+}
+
+static int send_hello(struct load *l, struct load_conn *c)
+{
+    struct vxc_message m = {.kind = VXC_KIND_HELLO};
+    char host[VXC_SELF_HOST_SIZE];
+
+    if (l->token.size > 0 && c->tls == NULL && !vxc_socket_is_loopback(c->fd)) {
+        return vxc_error_set(l->err, VXC_EDENIED,
+                             "cannot send a token to a remote host in plaintext; use --tls");
+    }
+    m.hello.token = vxc_slice((const uint8_t *)l->token.text, l->token.size);
+    m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
+    m.hello.client_name = vxc_slice_of_string("vxc bench");
+    VXC_PROCESS_TO_FIELDS(&m.hello, vxc_self_describe(host));
+    if (l->options->namespace_name != NULL) {
+        m.hello.namespace_name = vxc_slice_of_string(l->options->namespace_name);
+    }
+    c->stage = STAGE_HELLO;
+    return send_message(l, c, &m);
+}
+
+/* ---- a turn ---- */
+
+int vxc_load_conn_begin(struct load *l)
+{
+    struct load_conn *c = &l->conns[l->begun];
+    struct epoll_event e = {.events = EPOLLIN | EPOLLOUT, .data.ptr = c};
+    const int rv = vxc_endpoint_connect(&l->endpoint, &c->fd, l->err);
+
+    if (rv != VXC_OK) {
+        return rv;
+    }
+    c->index = l->begun++;
+    c->wants_write = true;
+    if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, c->fd, &e) != 0) {
+        return fail_conn(l, c, strerror(errno));
+    }
+    return VXC_OK;
+}
+
+int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events)
+{
+    int rv = VXC_OK;
+
+    if (c->stage == STAGE_CONNECTING) {
+        int error = 0;
+        socklen_t size = sizeof error;
+        if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0) {
+            return fail_conn(l, c, strerror(error != 0 ? error : errno));
+        }
+        rv = l->tls == NULL ? send_hello(l, c) : vxc_load_tls_begin(l, c);
+        if (rv != VXC_OK) {
+            return rv;
+        }
+        c->stage = l->tls == NULL ? c->stage : STAGE_SHAKING;
+    }
+    if (c->stage == STAGE_SHAKING) {
+        rv = vxc_load_tls_shake(l, c);
+        rv = rv == VXC_OK ? send_hello(l, c) : rv == VXC_EBUSY ? VXC_OK : rv;
+    } else if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
+        rv = read_conn(l, c);
+    }
+    if (rv == VXC_OK && c->stage == STAGE_RUNNING && l->phase != PHASE_CONNECT) {
+        rv = issue(l, c);
+        if (rv == VXC_OK && l->phase == PHASE_MEASURE && c->sent == c->answered && !may_issue(l)) {
+            c->stage = STAGE_DONE;
+            l->done++;
+        }
+    }
+    while (rv == VXC_OK && (rv = vxc_load_tls_seal(l, c)) == VXC_OK) {
+        rv = flush(l, c);
+        if (c->tls == NULL || c->wants_write || c->out.size == 0) {
+            break;
+        }
+    }
+    return rv;
+}

@@ -1,0 +1,256 @@
+/* lock run: the process in front of the keeper (supervisor.h). */
+#define _GNU_SOURCE /* SI_KERNEL */
+#include "base/error.h"
+#include "base/limits.h"
+
+#include "tools/vxc/lock/descendants.h"
+#include "tools/vxc/lock/supervisor.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+struct front {
+    struct vxc_cli *cli;
+    struct vxc_lock_page *page;
+    pid_t keeper;
+    int signals;
+    struct vxc_descendants_spared spared; /* our children before the keeper */
+    bool adopts;                          /* what the keeper leaves */
+    bool told;                            /* the command, that the keeper is silent */
+    bool interrupted;                     /* by Ctrl-C */
+    int quit;                             /* a signal that came before the lock did … */
+    uint64_t quit_ms; /* … and when the keeper has had its time to leave the queue */
+};
+
+/* Those that end, stop or wake up a process, and those that programs give a meaning of their
+ * own. */
+static int take_signals(struct front *f, sigset_t *inherited)
+{
+    static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGUSR1,
+                                  SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD};
+    sigset_t set;
+
+    (void)sigemptyset(&set);
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        (void)sigaddset(&set, numbers[i]);
+    }
+    /* Whoever started us may ignore it; then the status of no child would ever be known. */
+    (void)signal(SIGCHLD, SIG_DFL);
+    if (sigprocmask(SIG_BLOCK, &set, inherited) == 0) {
+        f->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    }
+    return f->signals >= 0 ? 0
+                           : vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
+                                          "cannot set up signal handling: %s", strerror(errno));
+}
+
+/* As Ctrl-Z does it: not at all where no shell could wake us up again. */
+static void stop(struct front *f)
+{
+    sigset_t set;
+
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, SIGTSTP);
+    atomic_store(&f->page->stopped, true);
+    (void)raise(SIGTSTP);
+    (void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* here we stand still */
+    (void)sigprocmask(SIG_BLOCK, &set, NULL);
+    atomic_store(&f->page->stopped, false);
+}
+
+static bool ends_a_program(int number)
+{
+    return number == SIGINT || number == SIGTERM || number == SIGHUP || number == SIGQUIT;
+}
+
+static void pass_signals_on(struct front *f)
+{
+    struct signalfd_siginfo info;
+
+    while (read(f->signals, &info, sizeof info) > 0) {
+        const int number = (int)info.ssi_signo;
+        const bool by_terminal = info.ssi_code == SI_KERNEL;
+        const bool running = atomic_load(&f->page->command) != 0;
+        const union sigval sender = {.sival_int =
+                                         by_terminal ? VXC_LOCK_SENT_TO_ALL : VXC_LOCK_SENT_TO_US};
+        f->interrupted = f->interrupted || (number == SIGINT && by_terminal);
+        if (number == SIGTSTP && !running) {
+            stop(f); /* once the command runs we stop when it does */
+        } else if (number != SIGCHLD && (running || number != SIGCONT) &&
+                   !(by_terminal && vxc_cli_ignores(number))) { /* as with nohup */
+            (void)sigqueue(f->keeper, number, sender); /* fails only when it has just gone */
+            if (!running && ends_a_program(number) && f->quit == 0) {
+                f->quit = number;
+                f->quit_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_QUIT_MS;
+            }
+        }
+    }
+}
+
+/* In `x & exec vxc lock run …` x is our child, and none of the keeper's business. */
+static bool has_children(void)
+{
+    siginfo_t info;
+
+    return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 || errno != ECHILD;
+}
+
+/* Takes note of the command's status. */
+static void bury(pid_t command, int *result)
+{
+    int status;
+    pid_t child;
+
+    while ((child = waitpid(-1, &status, WNOHANG)) > 0) {
+        if (child == command) {
+            *result = WIFEXITED(status) ? WEXITSTATUS(status) : VXC_EXIT_SIGNAL + WTERMSIG(status);
+        }
+    }
+}
+
+/* The keeper was killed, and the lock is nobody's care any more: what it ran ends at once. Its
+ * processes are our children now. */
+static int end_orphans(const struct front *f)
+{
+    const uint64_t give_up_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_KILL_MS;
+    const pid_t command = (pid_t)atomic_load(&f->page->command);
+    int result = VXC_EXIT_SIGNAL + SIGKILL;
+    struct vxc_descendants told;
+
+    if (command == 0) { /* it was still waiting for the lock */
+        return f->quit != 0 ? VXC_EXIT_SIGNAL + f->quit : result;
+    }
+    while (f->adopts) { /* else the kernel has ended the command itself (PR_SET_PDEATHSIG) */
+        const bool listed = vxc_descendants_signal(getpid(), SIGKILL, &f->spared, &told);
+        bury(command, &result);
+        if (!listed || (told.told == 0 && told.refused == 0)) {
+            break;
+        }
+        if (vxc_lock_now_ms(f->page) >= give_up_ms) {
+            (void)vxc_cli_fail(f->cli, result,
+                               "cannot kill the remaining processes of the command");
+            return result;
+        }
+        (void)poll(NULL, 0, 10);
+    }
+    /* Nobody need wait for the end of the lease. If that is over, or cannot be told, so be it. */
+    if (!f->told && vxc_cli_client(f->cli) == 0 &&
+        vxc_client_session_resume(f->cli->client, &f->page->session) == VXC_OK) {
+        (void)vxc_client_session_close(f->cli->client);
+    }
+    return result;
+}
+
+/* The keeper says in time whether the lock is still there. When it does not (it was stopped, or is
+ * stuck), the lease ends all the same. Returns for how long there is nothing to do, in ms. */
+static int watch_keeper(struct front *f)
+{
+    const uint64_t now_ms = vxc_lock_now_ms(f->page);
+    const uint64_t expiry_ms = atomic_load(&f->page->expiry_ms);
+    const uint64_t tell_ms = (atomic_load(&f->page->doubt_ms) + expiry_ms) / 2;
+    struct vxc_descendants told;
+
+    if (expiry_ms == 0 && f->quit != 0) { /* it may be waiting for a server that does not answer */
+        if (now_ms >= f->quit_ms) {
+            (void)kill(f->keeper, SIGKILL); /* fails only when it has just gone */
+            return -1;
+        }
+        return (int)(f->quit_ms - now_ms) + 1;
+    }
+    if (expiry_ms == 0 || atomic_load(&f->page->ending)) {
+        return -1; /* no lock yet, or the keeper has seen to it */
+    }
+    if (now_ms < tell_ms) {
+        f->told = false;
+        return (int)(tell_ms - now_ms) + 1;
+    }
+    if (now_ms >= expiry_ms) {
+        (void)kill(f->keeper, SIGKILL); /* fails only when it has just gone; its end wakes us up */
+        return -1;
+    }
+    if (!f->told) {
+        f->told = true;
+        (void)vxc_cli_fail(f->cli, 0,
+                           "the lock is lost: the lock keeper process is not responding; sending "
+                           "SIGTERM to the command");
+        (void)vxc_descendants_signal(f->keeper, SIGTERM, NULL, &told); /* SIGKILL follows */
+    }
+    return (int)(expiry_ms - now_ms) + 1;
+}
+
+static int follow_keeper(struct front *f)
+{
+    struct pollfd poller = {.fd = f->signals, .events = POLLIN};
+
+    for (;;) {
+        int status;
+        const pid_t ended = waitpid(f->keeper, &status, WNOHANG);
+        if (ended == f->keeper) {
+            return WIFEXITED(status) ? WEXITSTATUS(status) : end_orphans(f);
+        }
+        (void)poll(&poller, 1, watch_keeper(f)); /* whatever it says, we look */
+        pass_signals_on(f);
+    }
+}
+
+/* A shell goes on with its script after a command that Ctrl-C did not end. So we end as ours
+ * did. */
+static void end_as_interrupted(const struct front *f)
+{
+    sigset_t set;
+
+    if (f->interrupted && atomic_load(&f->page->killed_by) == SIGINT) {
+        (void)signal(SIGINT, SIG_DFL);
+        (void)sigemptyset(&set);
+        (void)sigaddset(&set, SIGINT);
+        (void)sigprocmask(SIG_UNBLOCK, &set, NULL);
+        (void)raise(SIGINT);
+    }
+}
+
+int vxc_run_lock_run(struct vxc_cli *cli)
+{
+    struct front f = {.cli = cli, .signals = -1};
+    const pid_t front = getpid();
+    struct vxc_lock_wait wait;
+    sigset_t inherited;
+    int rv = vxc_lock_wait_options(cli, &wait);
+
+    if (rv != 0) {
+        return rv;
+    }
+    f.page = mmap(NULL, sizeof *f.page, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (f.page == MAP_FAILED) {
+        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+    }
+    rv = take_signals(&f, &inherited);
+    if (rv == 0) {
+        (void)fflush(NULL); /* else the child would write it once more */
+        /* Who would end those that it must not does not adopt any. */
+        f.adopts = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
+        (void)prctl(PR_SET_CHILD_SUBREAPER, f.adopts ? 1 : 0); /* known since Linux 3.4 */
+        f.keeper = fork();
+        if (f.keeper == 0) {
+            (void)close(f.signals);
+            if (cli->client != NULL) { /* made before, and the front's */
+                vxc_client_abandon(cli->client);
+                cli->client = NULL;
+            }
+            return vxc_lock_keep(cli, &wait, f.page, front, &inherited);
+        }
+        (void)signal(SIGPIPE, SIG_IGN); /* nobody reading our messages is no reason to end */
+        rv = f.keeper > 0 ? follow_keeper(&f)
+                          : vxc_cli_fail(cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(errno));
+    }
+    if (f.signals >= 0) {
+        (void)close(f.signals); /* nothing more is read from it */
+    }
+    end_as_interrupted(&f);
+    (void)munmap(f.page, sizeof *f.page);
+    return rv;
+}

@@ -1,0 +1,506 @@
+/* member add: a new node, from the command that starts it to the voter that it becomes. */
+#include "base/error.h"
+#include "base/limits.h"
+#include "base/system/clock.h"
+#include "client/connection/endpoint.h"
+#include "cluster/cluster.h"
+#include "node/config/config.h"
+
+#include "tools/vxc/member/member.h"
+#include "tools/vxc/site/site.h"
+#include "tools/vxc/status/poll_once.h"
+#include "tools/vxc/text/progress.h"
+#include "tools/vxc/text/start_line.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+enum {
+    POLL_MS = 200,
+    ANSWER_MS = 1000,
+    CAUGHT_UP_LAG_MS = 1000, /* a distant standby under load never reaches the primary's index */
+};
+
+/* ---- the command that starts it ---- */
+
+/* An address that leads to one machine, and to none that we know of when it is empty or 0.0.0.0. */
+static bool read_place(const char *address, struct vxc_endpoint *endpoint)
+{
+    return vxc_endpoint_parse(address, strlen(address), endpoint) == VXC_OK &&
+           !vxc_host_is_wildcard(endpoint->host);
+}
+
+static int put_place(struct vxc_buffer *out, const char *address, bool *exposed)
+{
+    struct vxc_endpoint endpoint;
+    int rv = 0;
+
+    if (read_place(address, &endpoint)) {
+        *exposed = *exposed || !vxc_host_is_loopback(endpoint.host);
+        rv = vxc_buffer_append(out, ",", out->size > 0 ? 1 : 0);
+        rv = rv != 0 ? rv : vxc_buffer_append(out, address, strlen(address));
+    }
+    return rv;
+}
+
+/* Where the new node finds the others, with a NUL behind: the primary first. One that does not know
+ * its own address is where we found it. */
+static int put_places(struct vxc_cli *cli, const struct vxc_members *members, uint64_t new_id,
+                      struct vxc_buffer *out, bool *exposed)
+{
+    int rv = 0;
+
+    for (int round = 0; round < 2; round++) {
+        for (size_t i = 0; rv == 0 && i < members->count; i++) {
+            const struct vxc_member *m = &members->list[i];
+            const bool seen =
+                m->rank != VXC_RANK_STANDBY || m->match_index > 0; /* else not begun */
+            if (m->id != new_id && seen && (m->rank == VXC_RANK_PRIMARY) == (round == 0)) {
+                rv = put_place(out, m->address, exposed);
+            }
+        }
+    }
+    if (rv == 0 && out->size == 0) {
+        rv = put_place(out, vxc_client_endpoint(cli->client), exposed);
+    }
+    return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
+}
+
+/* A node listens on addresses. What a name stands for may change, so that is all of them, and the
+ * name is what others are told. */
+static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
+                    const char *address, bool tls)
+{
+    const bool numeric = vxc_host_is_numeric(endpoint->host);
+    const char *host = numeric ? endpoint->host : "0.0.0.0";
+    int rv;
+
+    if (vxc_host_is_loopback(endpoint->host)) {
+        return !numeric || strcmp(host, "127.0.0.1") == 0 ? 0
+                                                          : vxc_start_put_option(out, "host", host);
+    }
+    rv = vxc_start_put_option(out, "host", host);
+    rv = rv != 0 || tls ? rv : vxc_start_put_option(out, "i-accept-plaintext-on", host);
+    return rv != 0 || numeric ? rv : vxc_start_put_option(out, "advertise", address);
+}
+
+/* What the others have, and the new one needs too. */
+struct habits {
+    bool secret; /* off loopback they must */
+    bool tls;
+    bool require_auth;
+    char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = the default */
+    uint64_t held_format;                        /* 0 = none */
+    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];    /* "" = none */
+};
+
+static struct habits habits_of(struct vxc_cli *cli)
+{
+    /* Not the primary's advertised address, which may lead elsewhere from here. */
+    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
+    const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
+    struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
+                            .tls = json_is_true(json_object_get(status, "tls")),
+                            .require_auth = json_is_true(json_object_get(status, "require_auth"))};
+
+    if (cluster_id != NULL && json_is_true(json_object_get(status, "cluster_id_pinned"))) {
+        (void)snprintf(habits.pinned_id, sizeof habits.pinned_id, "%s", cluster_id);
+    }
+    if (admin_name != NULL && strcmp(admin_name, vxc_config_defaults().admin_name) != 0) {
+        (void)snprintf(habits.admin_name, sizeof habits.admin_name, "%s", admin_name);
+    }
+    habits.held_format = vxc_status_number(status, "state_format_held");
+    json_decref(status);
+    return habits;
+}
+
+static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
+{
+    const char *dir = getenv("VERTX_CLUSTER_TLS");
+    const bool named = dir != NULL && dir[0] != '\0';
+
+    if (!named) {
+        vxc_cli_say(cli, "\"certs/node\" must be a copy of the other members' --tls directory");
+    }
+    return vxc_start_put_option(out, "tls", named ? dir : "certs/node");
+}
+
+/* Without --site the node would form the site "default" by itself. */
+static int put_site(struct vxc_cli *cli, const struct vxc_members *members, struct vxc_buffer *out)
+{
+    const struct vxc_member *primary = vxc_members_primary(members);
+    const char *site = cli->value[VXC_OPTION_SITE];
+    const bool is_voter = !vxc_cli_has(cli, VXC_OPTION_STANDBY);
+    struct vxc_topology topology;
+
+    vxc_topology_of_members(members, &topology);
+    if (site != NULL && is_voter) {
+        vxc_member_warn_about_site(members, site);
+    } else if (site == NULL && vxc_topology_has_sites(&topology)) {
+        if (is_voter && topology.voting_sites == 1 && primary != NULL) {
+            site = primary->site;
+        } else {
+            vxc_cli_say(cli,
+                        "this cluster uses sites: make sure that vxcd is started with --site SITE");
+        }
+    }
+    return site == NULL ? 0 : vxc_start_put_option(out, "site", site);
+}
+
+struct new_node {
+    uint64_t id;
+    const char *address;
+    struct vxc_endpoint endpoint;
+};
+
+/* Appends the command, with a NUL behind; says what it takes for granted. */
+static int put_command(struct vxc_cli *cli, const struct new_node *node,
+                       const struct vxc_members *members, struct vxc_buffer *out)
+{
+    const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
+    const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
+    const struct habits habits = habits_of(cli);
+    struct vxc_buffer places = {0};
+    bool exposed = false; /* the others are reached from other machines */
+    char text[96];
+    int rv = put_places(cli, members, node->id, &places, &exposed);
+
+    (void)snprintf(text, sizeof text, "vxcd --data ./vxc-data-%" PRIu64 " --node-id %" PRIu64,
+                   node->id, node->id);
+    rv = rv != 0 ? rv : vxc_buffer_append(out, text, strlen(text));
+    rv = rv != 0 ? rv : put_site(cli, members, out);
+    rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, habits.tls);
+    rv = rv != 0 || !habits.tls ? rv : put_tls(cli, out);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "port", node->endpoint.port);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)places.data);
+    if (rv == 0 && off_loopback && !exposed) {
+        vxc_cli_say(cli,
+                    "the existing members use the loopback address %s, which other machines cannot "
+                    "reach: restart them with --host or --advertise first",
+                    (const char *)places.data);
+    }
+    if (rv == 0 && (off_loopback || exposed || habits.secret)) {
+        const bool named = secret != NULL && secret[0] != '\0';
+        rv = vxc_start_put_option(out, "secret-file", named ? secret : "secret");
+        if (!named) {
+            vxc_cli_say(cli, "\"secret\" must be a copy of the other members' --secret-file");
+        }
+    }
+    if (rv == 0 && habits.require_auth) {
+        rv = vxc_start_put_option(out, "require-auth", NULL);
+    }
+    if (rv == 0 && habits.admin_name[0] != '\0') {
+        rv = vxc_start_put_option(out, "admin-name", habits.admin_name);
+    }
+    if (rv == 0 && habits.held_format != 0) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, habits.held_format);
+        rv = vxc_start_put_option(out, "state-format", text);
+    }
+    if (rv == 0 && habits.pinned_id[0] != '\0') {
+        rv = vxc_start_put_option(out, "cluster-id", habits.pinned_id);
+    }
+    vxc_buffer_free(&places);
+    return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
+}
+
+/* The command that starts the new node, to be copied as it stands. */
+static int show_command(struct vxc_cli *cli, const struct new_node *node,
+                        const struct vxc_members *members)
+{
+    static const char *const columns[] = {"id", "address", "command", NULL};
+    struct vxc_buffer command = {0};
+    const int rv = put_command(cli, node, members, &command);
+
+    if (rv != 0) {
+        vxc_buffer_free(&command);
+        return vxc_cli_fail_code(cli, rv, "");
+    }
+    if (cli->out.mode == VXC_OUT_TABLE || cli->out.mode == VXC_OUT_RAW) {
+        vxc_out_plain(&cli->out, vxc_slice_of_string((const char *)command.data));
+        vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
+    } else {
+        vxc_out_begin_single(&cli->out, columns);
+        vxc_out_u64(&cli->out, node->id);
+        vxc_out_text(&cli->out, node->address);
+        vxc_out_text(&cli->out, (const char *)command.data);
+        vxc_out_end_row(&cli->out);
+        vxc_out_end(&cli->out);
+    }
+    vxc_buffer_free(&command);
+    (void)fflush(cli->out.file); /* whoever reads it has to start the node before we go on */
+    return 0;
+}
+
+/* ---- waiting until it has caught up ---- */
+
+/* Waiting for a new member. */
+struct joining {
+    uint64_t id;
+    int signals;
+    uint64_t give_up_ms;           /* UINT64_MAX = never */
+    uint64_t goal;                 /* the primary's index at the look before this one */
+    char site[VXC_SITE_TEXT_SIZE]; /* as of the last look; "" = unknown */
+    struct vxc_bar bar;
+};
+
+/* Nothing of the log is there yet: the node has not been started, or it gets an image of the
+ * state. */
+static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *address)
+{
+    json_t *status = j->bar.shown ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
+    const json_t *image = json_object_get(status, "image");
+    const uint64_t done = vxc_status_number(image, "fetched_bytes");
+    const uint64_t total = vxc_status_number(image, "fetched_of_bytes");
+    char text[64];
+
+    if (total == 0) {
+        vxc_bar_draw(&j->bar, "waiting", 0,
+                     status == NULL ? "  for the node to start" : "  for the node to connect");
+    } else {
+        (void)snprintf(text, sizeof text, "  %.0f of %.0f MB of the snapshot", (double)done / 1e6,
+                       (double)total / 1e6);
+        vxc_bar_draw(&j->bar, done < total ? "fetching" : "checking", (double)done / (double)total,
+                     text);
+    }
+    json_decref(status);
+}
+
+/* True once it has what the primary had a moment ago. Failures pass: the next look may do
+ * better. */
+static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
+{
+    const struct vxc_member *member, *primary;
+    struct vxc_members members;
+    uint64_t goal = j->goal;
+    char text[64];
+
+    if (vxc_members_ask(cli, false, ANSWER_MS, &members) != VXC_OK) {
+        vxc_bar_draw(&j->bar, "waiting", 0, "  for a response from the primary");
+        return false;
+    }
+    member = vxc_members_find(&members, j->id);
+    primary = vxc_members_primary(&members);
+    if (member == NULL || primary == NULL) {
+        return false;
+    }
+    j->goal = primary->match_index;
+    (void)snprintf(j->site, sizeof j->site, "%s", member->site);
+    if (member->match_index == 0) {
+        draw_beginning(cli, j, member->address);
+        return false;
+    }
+    (void)snprintf(text, sizeof text, "  index %" PRIu64 " of %" PRIu64, member->match_index,
+                   j->goal);
+    vxc_bar_draw(&j->bar, "catching up",
+                 (double)member->match_index / (double)(j->goal > 0 ? j->goal : 1), text);
+    return (goal > 0 && member->match_index >= goal) ||
+           (member->lag_ms >= 0 && member->lag_ms <= CAUGHT_UP_LAG_MS);
+}
+
+/* 0: it is done. VXC_EBUSY: not yet. */
+static int promote(struct vxc_cli *cli, uint64_t id)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
+
+    request.id = id;
+    vxc_member_await_contact(cli, 0);
+    return vxc_client_call(cli->client, &request, NULL);
+}
+
+/* Sleeps; the number of the signal that came, else 0. */
+static int nap(struct vxc_cli *cli, const struct joining *j)
+{
+    const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
+    struct signalfd_siginfo info;
+
+    for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
+        if (vxc_cli_poll(cli, j->signals, (int64_t)(until_ms - now)) &&
+            read(j->signals, &info, sizeof info) > 0) {
+            return (int)info.ssi_signo;
+        }
+    }
+    return 0;
+}
+
+/* A node's site comes from its own options. 0, or an exit status, said. */
+static int check_site(struct vxc_cli *cli, struct joining *j)
+{
+    const char *wanted = cli->value[VXC_OPTION_SITE];
+
+    if (wanted == NULL || j->site[0] == '\0' || strcmp(j->site, wanted) == 0) {
+        return 0;
+    }
+    vxc_bar_clear(&j->bar);
+    return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
+                        "node %" PRIu64
+                        " was added as a standby, but in site %s instead of %s: if that is "
+                        "wrong, restart it with --site %s",
+                        j->id, j->site, wanted, wanted);
+}
+
+static int see_through(struct vxc_cli *cli, struct joining *j)
+{
+    const bool standby = vxc_cli_has(cli, VXC_OPTION_STANDBY);
+
+    for (;;) {
+        int rv = has_caught_up(cli, j) ? VXC_OK : VXC_EBUSY;
+        if (rv == VXC_OK && check_site(cli, j) != 0) {
+            return VXC_EXIT_CONFLICT;
+        }
+        if (rv == VXC_OK && !standby) {
+            rv = promote(cli, j->id);
+        }
+        if (rv == VXC_OK) {
+            vxc_bar_clear(&j->bar);
+            vxc_cli_say(cli, "node %" PRIu64 " has caught up and is a %s", j->id,
+                        standby ? "standby" : "voter");
+            return VXC_EXIT_DONE;
+        }
+        if (rv != VXC_EBUSY && rv != VXC_ENOTPRIMARY && rv != VXC_ETIMEOUT) {
+            vxc_bar_clear(&j->bar);
+            return vxc_member_refused(cli, rv, vxc_client_message(cli->client));
+        }
+        const int signal_number = nap(cli, j);
+        if (signal_number == 0 && vxc_clock_now_ms() < j->give_up_ms) {
+            continue;
+        }
+        vxc_bar_clear(&j->bar);
+        if (standby) {
+            vxc_cli_say(cli,
+                        "node %" PRIu64
+                        " remains a standby; to follow its progress, run: vxc member list",
+                        j->id);
+        } else {
+            vxc_cli_say(
+                cli,
+                "node %" PRIu64
+                " remains a standby; to make it a voter later, run: vxc member promote %" PRIu64,
+                j->id, j->id);
+        }
+        return signal_number != 0
+                   ? VXC_EXIT_SIGNAL + signal_number
+                   : vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
+                                  "timed out waiting for node %" PRIu64 " to catch up", j->id);
+    }
+}
+
+static int await_member(struct vxc_cli *cli, uint64_t id)
+{
+    struct joining j = {.id = id, .signals = -1};
+    uint64_t wait_ms;
+    int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms);
+
+    if (rv == 0) {
+        rv = vxc_cli_signals(cli, 0, &j.signals);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    j.give_up_ms = vxc_cli_has(cli, VXC_OPTION_WAIT) ? vxc_clock_now_ms() + wait_ms : UINT64_MAX;
+    vxc_bar_init(&j.bar, cli);
+    vxc_cli_say(cli, "node %" PRIu64 " is a standby: start it with this command%s", id,
+                vxc_cli_has(cli, VXC_OPTION_STANDBY)
+                    ? ""
+                    : "; it becomes a voter when it has caught up (Ctrl-C leaves it a standby)");
+    rv = see_through(cli, &j);
+    (void)close(j.signals); /* the signals stay blocked: the run ends here */
+    return rv;
+}
+
+/* A primary before 0.3.0 does not check this itself. 0, or an exit status, said. */
+static int check_is_reached(struct vxc_cli *cli, const char *address,
+                            const struct vxc_members *members)
+{
+    struct vxc_error err = {0};
+
+    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
+        if (m->rank != VXC_RANK_STANDBY &&
+            vxc_address_check_network(address, m->id, m->address, &err) != 0) {
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err.text);
+        }
+    }
+    return 0;
+}
+
+/* The cluster compares addresses as they are written. The same place under another name is found by
+ * asking there. 0, or an exit status, said. */
+static int check_place(struct vxc_cli *cli, const char *address)
+{
+    struct vxc_members members;
+    json_t *there, *ours;
+    uint64_t id;
+    int rv = vxc_cli_client(cli);
+
+    if (rv != 0 || vxc_members_ask(cli, false, 0, &members) != VXC_OK) {
+        return rv; /* if nobody answers, the change says why */
+    }
+    rv = check_is_reached(cli, address, &members);
+    there = rv == 0 ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
+    if (there == NULL) {
+        return rv;
+    }
+    id = vxc_status_number(there, "node_id");
+    ours = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    if (vxc_members_find(&members, id) != NULL &&
+        json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
+                          "member %" PRIu64 " is already running at %s: use another address, or "
+                          "remove that member first (vxc member remove %" PRIu64 ")",
+                          id, address, id);
+    }
+    json_decref(ours);
+    json_decref(there);
+    return rv;
+}
+
+int vxc_run_member_add(struct vxc_cli *cli)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_MEMBER_ADD);
+    struct vxc_endpoint endpoints[VXC_ENDPOINTS_MAX];
+    struct new_node node = {.address = cli->argv[0]};
+    struct vxc_members members;
+    struct vxc_reply reply;
+    uint64_t wait_ms;
+    size_t count;
+    int rv = vxc_cli_count(cli, VXC_OPTION_ID, 1, INT64_MAX, 0, &request.id);
+
+    if (rv == 0) {
+        rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms); /* wrong? then before it is added */
+    }
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_SITE)) {
+        rv = vxc_site_check_name(cli, cli->value[VXC_OPTION_SITE]);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_endpoints_parse(node.address, endpoints, &count, NULL) != VXC_OK || count != 1 ||
+        vxc_host_is_wildcard(endpoints[0].host)) {
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "invalid node address \"%s\": expected HOST:PORT, such as 127.0.0.1:7400",
+            node.address);
+    }
+    rv = check_place(cli, node.address);
+    if (rv != 0) {
+        return rv;
+    }
+    request.name = vxc_text(node.address);
+    rv = vxc_member_change(cli, &request, &reply);
+    if (rv != 0) {
+        return rv;
+    }
+    node.id = (uint64_t)reply.number;
+    node.endpoint = endpoints[0];
+    rv = vxc_members_ask(cli, false, 0, &members);
+    if (rv != VXC_OK) {
+        return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
+    }
+    rv = show_command(cli, &node, &members);
+    if (rv != 0 || vxc_cli_has(cli, VXC_OPTION_NO_WAIT)) {
+        return rv;
+    }
+    return await_member(cli, node.id);
+}

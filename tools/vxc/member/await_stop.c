@@ -1,0 +1,303 @@
+/* member await-stop: waits until a member can be stopped without reducing the failure tolerance
+ * any further. It is the preStop hook on Kubernetes, whose controller stops a pod without checking
+ * the others.
+ *
+ * The command announces the stop by opening a session that is named after the node's start id. The
+ * other members' commands read these announcements to take turns, and to recognize that the whole
+ * cluster is shutting down. A command that gives up closes its session. One that succeeds leaves it
+ * to expire, so that it covers the time until the node has exited; the next process has another
+ * start id. */
+#include "tools/vxc/member/member.h"
+
+#include "base/error.h"
+#include "base/limits.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
+#include "node/monitor/checks.h"
+
+#include "tools/vxc/site/topology.h"
+
+#include <inttypes.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#define ANNOUNCEMENT "vxc member await-stop " /* and the start id */
+
+enum {
+    POLL_MS = 500,
+    /* A node without a primary for this long, plus some elections, is not part of a quorum. */
+    OUTAGE_MS = 5000,
+    OUTAGE_ELECTIONS = 4,
+    REASON_SIZE = CHECK_WHY_SIZE + VXC_MEMBER_ADDRESS_SIZE + 64, /* bytes with NUL */
+};
+
+/* One poll of the cluster. */
+struct survey {
+    struct vxc_status_poll census;
+    const struct vxc_status_poll_row *own; /* the endpoint's row */
+    /* By row: the log index of the node's first announcement; 0 = none. */
+    uint64_t announced[VXC_STATUS_POLL_MAX];
+};
+
+/* ---- announcements ---- */
+
+static void note_announcement(struct survey *s, const struct vxc_session_record *session)
+{
+    for (size_t i = 0; i < s->census.count; i++) {
+        const struct vxc_status *status = s->census.rows[i].parsed;
+        char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
+
+        if (status == NULL || s->announced[i] != 0) {
+            continue;
+        }
+        (void)snprintf(name, sizeof name, ANNOUNCEMENT "%s", status->start_id);
+        if (vxc_slice_equal(vxc_slice_of(session->name), vxc_slice_of_string(name))) {
+            s->announced[i] = session->opened_index;
+        }
+    }
+}
+
+/* An operator sees the sessions of all namespaces, but other tenants must have no influence. */
+static int read_announcements(struct vxc_cli *cli, struct survey *s)
+{
+    const char *name = cli->value[VXC_OPTION_NAMESPACE];
+    const struct vxc_slice own_namespace = vxc_slice_of_string(name != NULL ? name : "");
+    struct vxc_request request = vxc_request(VXC_CALL_SESSION_LIST);
+    struct vxc_reply page = {0};
+    int rv;
+
+    do {
+        struct vxc_reply previous = page; /* owns the cursor */
+        struct vxc_session_record session;
+        struct vxc_bytes id, record;
+
+        request.cursor = previous.next;
+        rv = vxc_client_call(cli->client, &request, &page);
+        vxc_reply_free(&previous);
+        while (rv == VXC_OK && vxc_rows_next(&page.rows, &id, &record)) {
+            if (vxc_session_record_read(record.size > 0 ? record : id, &session) == VXC_OK &&
+                vxc_slice_equal(vxc_slice_of(session.namespace_name), own_namespace)) {
+                note_announcement(s, &session);
+            }
+        }
+    } while (rv == VXC_OK && page.next.data != NULL);
+    vxc_reply_free(&page);
+    return rv;
+}
+
+/* Announces before it reads, so that of two concurrent commands at least one sees the other. */
+static int exchange_announcements(struct vxc_cli *cli, struct survey *s)
+{
+    char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
+    int rv = VXC_OK;
+
+    if (vxc_client_session(cli->client) == 0) {
+        (void)snprintf(name, sizeof name, ANNOUNCEMENT "%s", s->own->parsed->start_id);
+        rv = vxc_client_session_open(cli->client, VXC_SESSION_TIMEOUT_MS_DEFAULT, vxc_text(name));
+    }
+    return rv != VXC_OK ? rv : read_announcements(cli, s);
+}
+
+/* ---- the decision ---- */
+
+static const struct vxc_status_poll_row *find_row(const struct survey *s, uint64_t id)
+{
+    for (size_t i = 0; i < s->census.count; i++) {
+        if (s->census.rows[i].id == id) {
+            return &s->census.rows[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_other_voter(const struct vxc_status *own, const struct vxc_status_member *member)
+{
+    return member->is_voter && member->id != own->node_id;
+}
+
+/* Whether the node is one of several voters. */
+static bool shares_quorum(const struct vxc_status *own)
+{
+    const struct vxc_status_member *self = vxc_status_member(own, own->node_id);
+    bool has_other = false;
+
+    for (size_t i = 0; i < own->member_count; i++) {
+        has_other = has_other || is_other_voter(own, &own->members[i]);
+    }
+    return has_other && self != NULL && self->is_voter;
+}
+
+/* Whether every other voter is down or about to stop, so that waiting would preserve nothing. */
+static bool is_shutdown(const struct survey *s)
+{
+    const struct vxc_status *own = s->own->parsed;
+
+    for (size_t i = 0; i < own->member_count; i++) {
+        const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
+
+        if (is_other_voter(own, &own->members[i]) && row != NULL && row->parsed != NULL &&
+            s->announced[row - s->census.rows] == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Why the node must wait for this voter, or NULL. The result may point into `why`. */
+static const char *obstacle(const struct survey *s, const struct vxc_status_poll_row *row,
+                            char why[CHECK_WHY_SIZE])
+{
+    if (row == NULL || row->parsed == NULL) {
+        return "it is not responding";
+    }
+    if (!vxc_checks_in_sync(row->parsed, why)) {
+        return why;
+    }
+    const uint64_t its_turn = s->announced[row - s->census.rows];
+    const uint64_t own_turn = s->announced[s->own - s->census.rows];
+
+    /* A node that is behind does not queue, because the earlier one is waiting for it. One whose
+     * announcement has expired comes last. */
+    return its_turn != 0 && (own_turn == 0 || its_turn < own_turn) &&
+                   vxc_checks_in_sync(s->own->parsed, why)
+               ? "it is being stopped first"
+               : NULL;
+}
+
+/* Writes `reason` only if the node must wait. */
+static bool must_wait(const struct survey *s, char reason[REASON_SIZE])
+{
+    const struct vxc_status *own = s->own->parsed;
+
+    for (size_t i = 0; !is_shutdown(s) && i < own->member_count; i++) {
+        const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
+        char why[CHECK_WHY_SIZE];
+        const char *text = is_other_voter(own, &own->members[i]) ? obstacle(s, row, why) : NULL;
+
+        if (text != NULL) {
+            (void)snprintf(reason, REASON_SIZE, "member %" PRIu64 " (%s): %s", own->members[i].id,
+                           row != NULL ? row->address : "address unknown", text);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- waiting ---- */
+
+struct waiter {
+    uint64_t served_ms; /* when the node last had a primary, or the command started */
+    uint64_t election_ms;
+    bool has_warned;
+    char reason[REASON_SIZE]; /* why it waits */
+};
+
+enum { WAIT = -1 }; /* instead of an exit status */
+
+/* Returns an exit status, after a message if it is a failure, or WAIT. */
+static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
+{
+    const struct vxc_status *own = s->own->parsed;
+
+    if (own != NULL) {
+        w->election_ms = vxc_status_election_ms(s->own->status);
+        w->served_ms = own->primary_id != 0 ? vxc_clock_now_ms() : w->served_ms;
+    }
+    const bool is_outage =
+        vxc_clock_now_ms() - w->served_ms > OUTAGE_MS + OUTAGE_ELECTIONS * w->election_ms;
+
+    if (own == NULL) {
+        (void)snprintf(w->reason, sizeof w->reason, "a response from %s: %s", s->own->address,
+                       s->own->err.text);
+        return is_outage || s->own->err.code == VXC_EDENIED
+                   ? vxc_cli_fail_code(cli, s->own->err.code, s->own->err.text)
+                   : WAIT;
+    }
+    if (is_outage || !shares_quorum(own)) {
+        return VXC_EXIT_DONE;
+    }
+    if (own->primary_id != 0 && exchange_announcements(cli, s) != VXC_OK && !w->has_warned) {
+        vxc_cli_warn("cannot coordinate with the stops of other members: %s",
+                     vxc_client_message(cli->client));
+        w->has_warned = true;
+    }
+    return must_wait(s, w->reason) ? WAIT : VXC_EXIT_DONE;
+}
+
+/* Returns like decide(). */
+static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
+{
+    struct survey s = {.own = NULL};
+    int rv =
+        vxc_census_explore(cli, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS), &s.census, NULL, NULL);
+
+    for (size_t i = 0; i < s.census.count; i++) {
+        if (vxc_status_poll_is_endpoint(&s.census, s.census.rows[i].address)) {
+            s.own = &s.census.rows[i];
+        }
+    }
+    if (rv == 0) {
+        rv = s.own != NULL ? decide(cli, &s, w) : vxc_cli_fail_code(cli, VXC_EADDRESS, "");
+    }
+    vxc_status_poll_free(&s.census);
+    return rv;
+}
+
+/* Returns the number of a signal that ends the pause, or 0. */
+static int pause_for_poll(struct vxc_cli *cli, int signals)
+{
+    struct signalfd_siginfo info;
+
+    return vxc_member_pause(cli, signals, POLL_MS) && read(signals, &info, sizeof info) > 0
+               ? (int)info.ssi_signo
+               : 0;
+}
+
+/* Returns an exit status. */
+static int await_turn(struct vxc_cli *cli, uint64_t wait_ms, int signals)
+{
+    const uint64_t start_ms = vxc_clock_now_ms();
+    struct waiter w = {.served_ms = start_ms, .election_ms = vxc_status_election_ms(NULL)};
+    char reported[REASON_SIZE] = "";
+    int rv;
+
+    while ((rv = poll_cluster(cli, &w)) == WAIT) {
+        if (vxc_clock_now_ms() - start_ms >= wait_ms) {
+            return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "still waiting for %s", w.reason);
+        }
+        if (strcmp(reported, w.reason) != 0) {
+            vxc_cli_say(cli, "waiting for %s", w.reason);
+            memcpy(reported, w.reason, sizeof reported);
+        }
+        const int number = pause_for_poll(cli, signals);
+
+        if (number != 0) {
+            return VXC_EXIT_SIGNAL + number;
+        }
+    }
+    return rv;
+}
+
+int vxc_run_member_await_stop(struct vxc_cli *cli)
+{
+    uint64_t wait_ms;
+    int signals = -1;
+    int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, UINT64_MAX, &wait_ms);
+
+    rv = rv != 0 ? rv : vxc_cli_signals(cli, 0, &signals);
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    if (rv != 0) {
+        return rv;
+    }
+    if (strchr(cli->endpoints, ',') != NULL) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "several endpoints are set; select the member with -e HOST:PORT");
+    }
+    vxc_client_close_grace(cli->client, 0);
+    rv = await_turn(cli, wait_ms, signals);
+    if (rv != VXC_EXIT_DONE && vxc_client_session(cli->client) != 0) {
+        (void)vxc_client_session_close(cli->client); /* otherwise it expires */
+    }
+    return rv;
+}

@@ -1,0 +1,38 @@
+/* The members of the cluster, as the node that was asked knows them. */
+#ifndef VXC_TOOLS_VXC_MEMBER_LIST_H
+#define VXC_TOOLS_VXC_MEMBER_LIST_H
+
+#include "base/site.h"
+#include "tools/inspect/status_poll.h"
+#include "tools/vxc/cli.h"
+
+struct vxc_member {
+    uint64_t id;
+    int rank; /* enum vxc_member_rank */
+    char address[VXC_MEMBER_ADDRESS_SIZE];
+    uint64_t match_index;
+    int64_t silent_ms;             /* -1 = not known */
+    char site[VXC_SITE_TEXT_SIZE]; /* "" = the responding node runs a release without sites */
+    int64_t lag_ms;                /* -1 = not known */
+};
+
+struct vxc_members {
+    struct vxc_member list[VXC_SHOWN_MEMBERS_MAX]; /* by id */
+    size_t count;
+};
+
+/* Asks for the members and prints no message about failures. Returns 0 or a VXC_E… code. any_node:
+ * a backup may answer. Else the primary is looked for, which alone knows match_index. timeout_ms 0
+ * = that of the client. */
+int vxc_members_ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
+                    struct vxc_members *members);
+/* NULL = not there. */
+const struct vxc_member *vxc_members_find(const struct vxc_members *members, uint64_t id);
+const struct vxc_member *vxc_members_primary(const struct vxc_members *members);
+/* "primary", "backup" (a voter) or "standby". */
+const char *vxc_member_role(const struct vxc_member *member);
+
+/* Prints a role as the next field of a row; see vxc_role_for_display(). */
+void vxc_cli_show_role(struct vxc_cli *cli, const char *role);
+
+#endif

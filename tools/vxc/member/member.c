@@ -1,0 +1,466 @@
+/* member: who belongs to the cluster, and changes of that. */
+#include "tools/vxc/member/member.h"
+
+#include "base/error.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+
+#include "tools/vxc/site/topology.h"
+#include "tools/vxc/text/text.h"
+
+#include <inttypes.h>
+
+enum {
+    SILENT_MS = 3000, /* a voter that was not heard for so long counts as failed */
+    AGAIN_MS = 100,   /* between two attempts while the cluster is busy */
+    CONTACT_POLL_MS = 20,
+};
+
+/* ---- requests ---- */
+
+int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text)
+{
+    return code == VXC_EINVAL ? vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", text)
+                              : vxc_cli_fail_code(cli, code, text);
+}
+
+bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms)
+{
+    const uint64_t until_ms = vxc_clock_now_ms() + ms;
+
+    for (uint64_t now = vxc_clock_now_ms(); now < until_ms; now = vxc_clock_now_ms()) {
+        if (vxc_cli_poll(cli, fd, (int64_t)(until_ms - now))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A new primary is not ready for a change at once, and there is one change at a time. Both pass, so
+ * it is asked again until --timeout. */
+int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
+                      struct vxc_reply *reply)
+{
+    const uint64_t give_up_ms = vxc_clock_now_ms() + cli->timeout_ms;
+    int rv = vxc_cli_client(cli);
+
+    if (rv != 0) {
+        return rv;
+    }
+    for (;;) {
+        vxc_reply_free(&cli->kept);
+        rv = vxc_client_call(cli->client, request, &cli->kept);
+        if (rv != VXC_EBUSY || vxc_clock_now_ms() + AGAIN_MS >= give_up_ms) {
+            break;
+        }
+        vxc_cli_detail(cli, "%s", cli->kept.message);
+        (void)vxc_member_pause(cli, -1, AGAIN_MS);
+    }
+    *reply = cli->kept;
+    return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
+}
+
+/* The primary still counts it as reachable, but it may have failed more than `within_ms` ago. The
+ * lag is preferred, because a message that was already in flight does not reduce it. */
+static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uint64_t election_ms)
+{
+    return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
+           (uint64_t)(member->lag_ms >= 0 ? member->lag_ms : member->silent_ms) >= within_ms;
+}
+
+void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
+{
+    const uint64_t start_ms = vxc_clock_now_ms();
+    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), VXC_CENSUS_MS, NULL);
+    const uint64_t election_ms = vxc_status_election_ms(status);
+    /* Beyond this, a member that is still in doubt is running but lags. */
+    const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
+    const bool primary_checks = json_object_get(status, "topology") != NULL;
+    struct vxc_members members;
+
+    json_decref(status);
+    while (!primary_checks) {
+        const uint64_t elapsed_ms = vxc_clock_now_ms() - start_ms;
+        size_t doubts = 0;
+
+        if (elapsed_ms >= limit_ms || vxc_members_ask(cli, false, limit_ms, &members) != VXC_OK) {
+            return;
+        }
+        for (const struct vxc_member *m = members.list; m < members.list + members.count; m++) {
+            doubts += m->id != ignored_id && is_in_doubt(m, elapsed_ms, election_ms);
+        }
+        if (doubts == 0) {
+            return;
+        }
+        (void)vxc_member_pause(cli, -1, CONTACT_POLL_MS);
+    }
+}
+
+static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
+{
+    if (vxc_text_u64(text, id) != VXC_OK || *id == 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "\"%s\" is not a valid member id (see vxc member list)", text);
+    }
+    return 0;
+}
+
+/* promote, transfer: an id, and nothing to show but where it took effect. */
+static int run_change(struct vxc_cli *cli)
+{
+    struct vxc_request request = vxc_request(cli->command->operation);
+    struct vxc_reply reply;
+    int rv = cli->argc == 0 ? 0 : read_id(cli, cli->argv[0], &request.id);
+
+    if (rv == 0) {
+        rv = vxc_member_change(cli, &request, &reply);
+    }
+    if (rv == 0) {
+        vxc_cli_show_done(cli, &reply);
+    }
+    return rv;
+}
+
+/* ---- promote ---- */
+
+void vxc_member_warn_about_site(const struct vxc_members *members, const char *site)
+{
+    struct vxc_topology topology;
+
+    vxc_topology_of_members(members, &topology);
+    const struct vxc_site *own = vxc_topology_find(&topology, site);
+    if (site[0] != '\0' && topology.voting_sites == 1 && (own == NULL || own->voters == 0)) {
+        vxc_cli_warn(
+            "site %s is not the active site: with a voter there, writes may wait for the "
+            "link between the sites\n  this suits only nearby sites (see docs/operators/sites.md, "
+            "Topologies); to move all voters, run: vxc site switchover SITE",
+            site);
+    }
+}
+
+static int run_promote(struct vxc_cli *cli)
+{
+    struct vxc_members members;
+    uint64_t id;
+    int rv = read_id(cli, cli->argv[0], &id);
+
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_members_ask(cli, true, 0, &members);
+    if (rv != VXC_OK) {
+        return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
+    }
+    const struct vxc_member *member = vxc_members_find(&members, id);
+    vxc_member_await_contact(cli, 0);
+    rv = run_change(cli);
+    if (rv == 0 && member != NULL) {
+        vxc_member_warn_about_site(&members, member->site);
+    }
+    return rv;
+}
+
+/* ---- remove and demote ---- */
+
+/* The voters, and how many of them may fail before nothing can be written any more. */
+struct strength {
+    int voters, up;
+};
+
+static int may_fail(const struct strength *s)
+{
+    return s->up - (s->voters / 2 + 1);
+}
+
+static bool is_up(const struct vxc_member *member)
+{
+    return member->rank == VXC_RANK_PRIMARY ||
+           (member->silent_ms >= 0 && member->silent_ms < SILENT_MS);
+}
+
+static struct strength strength_of(const struct vxc_members *members, uint64_t without)
+{
+    struct strength s = {0};
+
+    for (size_t i = 0; i < members->count; i++) {
+        const struct vxc_member *member = &members->list[i];
+        if (member->rank != VXC_RANK_STANDBY && member->id != without) {
+            s.voters++;
+            s.up += is_up(member);
+        }
+    }
+    return s;
+}
+
+/* "3 voters, failure tolerance 1" */
+static const char *say_strength(const struct strength *s, char text[96])
+{
+    char down[32] = "";
+
+    if (s->up < s->voters) {
+        (void)snprintf(down, sizeof down, " (%d down)", s->voters - s->up);
+    }
+    (void)snprintf(text, 96, "%d voters%s, failure tolerance %d", s->voters, down,
+                   may_fail(s) > 0 ? may_fail(s) : 0);
+    return text;
+}
+
+/* Where somebody can be asked: 0 or VXC_EXIT_UNSAFE. Scripts go on. */
+static int ask_about_voter(struct vxc_cli *cli, const struct vxc_member *member,
+                           const struct strength *now, const struct strength *then)
+{
+    char before[96], after[96], question[VXC_MEMBER_ADDRESS_SIZE + 512];
+
+    if (vxc_cli_has(cli, VXC_OPTION_YES) || !vxc_cli_can_ask()) {
+        return 0;
+    }
+    (void)snprintf(
+        question, sizeof question,
+        "node %" PRIu64 " (%s) is a voter, and its id cannot be reused after removal\n"
+        "  now         %s\n"
+        "  without it  %s%s\n"
+        "  remove it?",
+        member->id, member->address[0] == '\0' ? "address unknown" : member->address,
+        say_strength(now, before), say_strength(then, after),
+        may_fail(then) < may_fail(now) ? "; to replace it, first run: vxc member add ADDRESS" : "");
+    return vxc_cli_ask(cli, question);
+}
+
+static int run_remove_or_demote(struct vxc_cli *cli)
+{
+    struct vxc_request request = vxc_request(cli->command->operation);
+    const bool removes = cli->command->operation == VXC_CALL_MEMBER_REMOVE;
+    const struct vxc_member *member = NULL;
+    struct vxc_members members = {.count = 0};
+    struct strength now, then;
+    struct vxc_reply reply;
+    char before[96], after[96];
+    int rv = read_id(cli, cli->argv[0], &request.id);
+
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_members_ask(cli, false, 0, &members) == VXC_OK) { /* if not, the change says why */
+        member = vxc_members_find(&members, request.id);
+    }
+    const bool voter = member != NULL && member->rank != VXC_RANK_STANDBY;
+    if (voter) {
+        now = strength_of(&members, 0);
+        then = strength_of(&members, request.id);
+        /* The primary, and the second to last voter, cannot be removed at all. */
+        if (removes && member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
+            rv = ask_about_voter(cli, member, &now, &then);
+        }
+    }
+    if (rv == 0 && voter) {
+        vxc_member_await_contact(cli, request.id);
+    }
+    rv = rv != 0 ? rv : vxc_member_change(cli, &request, &reply);
+    if (rv == 0) {
+        vxc_cli_show_done(cli, &reply);
+        if (voter) {
+            vxc_cli_say(cli, "%s node %" PRIu64 "; before: %s; now: %s",
+                        removes ? "removed" : "demoted", request.id, say_strength(&now, before),
+                        say_strength(&then, after));
+        }
+    }
+    return rv;
+}
+
+/* ---- list ---- */
+
+static void put_optional(struct vxc_cli *cli, int64_t ms)
+{
+    if (ms >= 0) {
+        vxc_out_i64(&cli->out, ms);
+    } else {
+        vxc_out_null(&cli->out);
+    }
+}
+
+static void put_site(struct vxc_cli *cli, const struct vxc_member *member)
+{
+    if (member->site[0] != '\0') {
+        vxc_out_text(&cli->out, member->site);
+    } else {
+        vxc_out_null(&cli->out);
+    }
+    put_optional(cli, member->lag_ms);
+}
+
+static const char *trouble_of(const struct vxc_diagnosis *diagnosis, uint64_t id)
+{
+    for (size_t i = 0; i < diagnosis->node_count; i++) {
+        if (diagnosis->nodes[i].id == id) {
+            return vxc_trouble_text(diagnosis, i);
+        }
+    }
+    return "";
+}
+
+/* JSON always has the site and the lag; the other formats only when sites are in use. A table also
+ * has the problems that the members report. */
+static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
+{
+    const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
+                                                "silent_ms"};
+    const bool is_table = cli->out.mode == VXC_OUT_TABLE;
+    struct vxc_status_poll census = {.count = 0};
+    struct vxc_diagnosis diagnosis;
+    struct vxc_topology topology;
+    size_t count = 5;
+    const int rv = is_table ? vxc_census_take(cli, members, &census) : 0;
+
+    if (rv != 0) {
+        vxc_status_poll_free(&census);
+        return rv;
+    }
+    vxc_census_diagnose(&census, &diagnosis);
+    vxc_topology_of_members(members, &topology);
+    const bool has_sites =
+        vxc_topology_has_sites(&topology) || (!is_table && cli->out.mode != VXC_OUT_RAW);
+    if (has_sites) {
+        columns[count++] = "site";
+        columns[count++] = "lag_ms";
+    }
+    columns[count] = is_table ? "trouble" : NULL;
+    vxc_out_begin(&cli->out, columns);
+    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
+        vxc_out_u64(&cli->out, m->id);
+        vxc_out_text(&cli->out, m->address);
+        vxc_cli_show_role(cli, vxc_member_role(m));
+        vxc_out_u64(&cli->out, m->match_index);
+        put_optional(cli, m->silent_ms);
+        if (has_sites) {
+            put_site(cli, m);
+        }
+        if (is_table) {
+            vxc_out_text(&cli->out, trouble_of(&diagnosis, m->id));
+        }
+        vxc_out_end_row(&cli->out);
+    }
+    vxc_out_end(&cli->out);
+    (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is valid all the same */
+    vxc_status_poll_free(&census);
+    return 0;
+}
+
+static int run_list(struct vxc_cli *cli)
+{
+    char why[VXC_ERROR_TEXT_MAX];
+    struct vxc_members members;
+    int rv = vxc_cli_client(cli);
+
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_members_ask(cli, false, 0, &members);
+    const bool primary = rv == VXC_OK;
+    if (!primary) { /* better an old list than none */
+        (void)snprintf(why, sizeof why, "%s", vxc_client_message(cli->client));
+        if (!vxc_client_reached(cli->client) || vxc_members_ask(cli, true, 0, &members) != VXC_OK) {
+            return vxc_cli_fail_code(cli, rv, why);
+        }
+    }
+    rv = show_list(cli, &members);
+    if (rv == 0 && !primary) {
+        rv = vxc_cli_fail(
+            cli, VXC_EXIT_UNREACHED, "this list comes from a follower and may be stale: %s",
+            vxc_members_primary(&members) != NULL ? why : "the cluster has no primary");
+    }
+    return rv;
+}
+
+const struct vxc_cli_command vxc_member_commands[] = {
+    {.name = "list",
+     .arguments = "",
+     .help = "list the members and their roles",
+     .details = "Prints the id, address, role, replicated index and time since the last contact of "
+                "each member, and its site and replication lag if sites are in use. Followers have "
+                "the role \"backup\". The table format also shows any "
+                "problem of a member.\n"
+                "If no primary is reachable, prints the list of a follower and exits 3.",
+     .example = "vxc member list",
+     .run = run_list},
+    {.name = "add",
+     .arguments = "ADDRESS",
+     .help = "add a member to a running cluster",
+     .details =
+         "Adds the node as a standby, and prints the vxcd command to run on the new machine. Then "
+         "waits until the node has caught up, and promotes it to a voter. If the wait is "
+         "interrupted, the node remains a standby until you run vxc member promote.",
+     .example = "vxc member add 10.0.0.4:7400\n"
+                "vxc member add 10.0.0.5:7400 --standby --site west",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_WAIT,
+          "exit 124 if the node has not caught up within TIME; default: wait indefinitely"},
+         {VXC_OPTION_NO_WAIT, "exit after printing the command; the node remains a standby"}),
+     .args_min = 1,
+     .args_max = 1,
+     .options = VXC_OPTION_BIT(ID) | VXC_OPTION_BIT(STANDBY) | VXC_OPTION_BIT(WAIT) |
+                VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(SITE),
+     .run = vxc_run_member_add},
+    {.name = "promote",
+     .arguments = "ID",
+     .help = "promote a standby to a voter",
+     .details = "The standby must have caught up with the primary. To make a standby site active, "
+                "use vxc site switchover instead.",
+     .example = "vxc member promote 4",
+     .args_min = 1,
+     .args_max = 1,
+     .operation = VXC_CALL_MEMBER_PROMOTE,
+     .run = run_promote},
+    {.name = "demote",
+     .arguments = "ID",
+     .help = "demote a voter to a standby",
+     .details = "The member keeps replicating, and discovery does not promote it again. It must "
+                "not be the primary. A demotion that would cost the cluster its quorum, or leave "
+                "one voter, exits 5.",
+     .example = "vxc member demote 4",
+     .args_min = 1,
+     .args_max = 1,
+     .operation = VXC_CALL_MEMBER_DEMOTE,
+     .run = run_remove_or_demote},
+    {.name = "remove",
+     .arguments = "ID",
+     .help = "remove a member permanently",
+     .details = "The id cannot be reused. A removal that would cost the cluster its quorum exits "
+                "5. On a terminal, removing a voter shows the failure tolerance before and after, "
+                "and asks for confirmation unless --yes is given.",
+     .example = "vxc member remove 2",
+     .args_min = 1,
+     .args_max = 1,
+     .operation = VXC_CALL_MEMBER_REMOVE,
+     .run = run_remove_or_demote},
+    {.name = "transfer",
+     .arguments = "[ID]",
+     .help = "transfer the primary role to another voter",
+     .details = "Without ID, the most up-to-date voter becomes the primary.",
+     .example = "vxc member transfer\n"
+                "vxc member transfer 2",
+     .args_min = 0,
+     .args_max = 1,
+     .operation = VXC_CALL_MEMBER_TRANSFER,
+     .run = run_change},
+    {.name = "await-stop",
+     .arguments = "",
+     .help = "wait until a member can be stopped safely",
+     .details =
+         "Waits while another voter than the one at -e is down, catching up or being "
+         "stopped first. It does not stop the member, but after a success, other members regard it "
+         "as stopping until it restarts, or for up to 20 s.\n"
+         "It does not wait if the member is a standby or the only voter, if it has had no "
+         "primary for 5 s plus four election timeouts, or if this command also runs for all "
+         "other voters that are up. It fails if the member does not respond for the same time.",
+     .example = "vxc member await-stop -e 127.0.0.1:7400 --wait 1h",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_WAIT, "exit 124 after TIME; default: wait indefinitely"},
+         {VXC_OPTION_NAMESPACE, "namespace of the session that announces the stop; use the same "
+                                "one for all members"}),
+     .options = VXC_OPTION_BIT(WAIT),
+     .uses_namespace = true,
+     .run = vxc_run_member_await_stop},
+    {0},
+};

@@ -1,0 +1,26 @@
+/* Reads the Raft log in a data directory, without changing it. */
+#ifndef VXC_TOOLS_VXC_OFFLINE_RAFT_LOG_H
+#define VXC_TOOLS_VXC_OFFLINE_RAFT_LOG_H
+
+#include "tools/vxc/cli.h"
+
+struct vxc_log_listing {
+    uint64_t first_index, last_index, last_term; /* of the log */
+    uint64_t term_at_start; /* of the entry `after`; 0 = the log does not have it */
+    uint64_t count;         /* commands that were printed */
+};
+
+/* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */
+int vxc_offline_check(struct vxc_cli *cli, const char *data);
+
+/* Around the entries of one or more logs. */
+void vxc_offline_begin_entries(struct vxc_cli *cli);
+void vxc_offline_end_entries(struct vxc_cli *cli, int status);
+
+/* Prints the clients' commands that follow the entry `after` in the log of `source`, as
+ * `dump --log` does but with the namespace names of `data`. Returns 0, or an exit status after a
+ * message. */
+int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
+                            uint64_t after, struct vxc_log_listing *listing);
+
+#endif

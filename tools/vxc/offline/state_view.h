@@ -1,0 +1,24 @@
+/* The state of a data directory, for commands that may run beside its node
+ * (storage/state/inspection.h). A process can have one view open at a time. */
+#ifndef VXC_TOOLS_VXC_OFFLINE_STATE_VIEW_H
+#define VXC_TOOLS_VXC_OFFLINE_STATE_VIEW_H
+
+#include "storage/state/inspection.h"
+#include "storage/state/store/store.h"
+
+/* VXC_ELOCKED if a running node would not preserve the view. While the view is open, a crash that
+ * follows its invalidation prints the error of vxc_state_view_check() and exits with status 5. */
+int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct vxc_error *err);
+
+/* A read-only store, which must be closed before the view. Verify the state first. */
+int vxc_state_view_open_store(const char *data, struct vxc_inspection *view,
+                              struct vxc_store **store, struct vxc_error *err);
+
+/* Returns `rv`, the result of a read, or VXC_ELOCKED if the view is no longer valid. Call it before
+ * printing what was read. Accepts NULL. */
+int vxc_state_view_check(struct vxc_inspection *view, int rv, struct vxc_error *err);
+
+/* Accepts NULL. */
+void vxc_state_view_close(struct vxc_inspection *view);
+
+#endif

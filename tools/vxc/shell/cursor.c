@@ -1,0 +1,177 @@
+#include "tools/vxc/shell/cursor.h"
+
+#include "base/error.h"
+#include "tools/vxc/cli.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <stdlib.h>
+
+enum { CHOICES_MAX = 1000 };
+
+/* ---- choices ---- */
+
+/* Takes the text if it begins as the word does. */
+static void add(struct vxc_choices *choices, const char *text, size_t size, const char *word)
+{
+    char **list;
+
+    if (choices->count == CHOICES_MAX || size < strlen(word) ||
+        strncmp(text, word, strlen(word)) != 0) {
+        return;
+    }
+    list = realloc(choices->list, (choices->count + 2) * sizeof *list);
+    if (list == NULL) {
+        return; /* there are fewer to choose from */
+    }
+    choices->list = list;
+    list[choices->count] = strndup(text, size);
+    choices->count += list[choices->count] != NULL;
+    list[choices->count] = NULL;
+}
+
+void vxc_choices_free(struct vxc_choices *choices)
+{
+    for (size_t i = 0; i < choices->count; i++) {
+        free(choices->list[i]);
+    }
+    free(choices->list);
+    *choices = (struct vxc_choices){.count = 0};
+}
+
+static void add_files(struct vxc_choices *choices, const char *word, bool folders_only)
+{
+    const char *slash = strrchr(word, '/');
+    const int before = slash == NULL ? 0 : (int)(slash - word) + 1;
+    char *folder = before == 0 ? strdup(".") : strndup(word, (size_t)before);
+    DIR *stream = folder == NULL ? NULL : opendir(folder);
+    const struct dirent *entry;
+    char *path;
+
+    while (stream != NULL && (entry = readdir(stream)) != NULL) {
+        const bool is_folder = entry->d_type == DT_DIR;
+        if ((entry->d_name[0] == '.' && word[before] != '.') || (folders_only && !is_folder) ||
+            asprintf(&path, "%.*s%s%s", before, word, entry->d_name, is_folder ? "/" : "") < 0) {
+            continue;
+        }
+        add(choices, path, strlen(path), word);
+        free(path);
+    }
+    (void)(stream != NULL ? closedir(stream) : 0); /* was only read */
+    free(folder);
+}
+
+/* Lines as `vxc completion words` prints them: "WORD<TAB>HELP", "<TAB>files". */
+static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const char *word)
+{
+    const char *at = (const char *)lines.data, *end = at + lines.size;
+
+    while (at < end) {
+        const char *newline = memchr(at, '\n', (size_t)(end - at));
+        const size_t line = (size_t)((newline == NULL ? end : newline) - at);
+        const char *tab = memchr(at, '\t', line);
+        if (tab != at) {
+            add(choices, at, tab == NULL ? line : (size_t)(tab - at), word);
+        } else if (line > 2) {
+            add_files(choices, word, strncmp(at, "\tfolders", line) == 0);
+        }
+        at += line + 1;
+    }
+}
+
+void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
+                      const struct vxc_words *before, struct vxc_choices *choices)
+{
+    static const char *const question[] = {"vxc", "completion", "words", "--"};
+    const size_t whole = words->last_ends ? words->count : words->count - 1;
+    const char *word = words->last_ends ? "" : words->list[whole];
+    const char **asked = calloc(4 + before->count + words->count + 1, sizeof *asked);
+    struct vxc_buffer lines = {0};
+    size_t count = 0;
+
+    *choices = (struct vxc_choices){.count = 0};
+    if (asked == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < 4; i++) {
+        asked[count++] = question[i];
+    }
+    for (size_t i = 1; i < before->count; i++) { /* without "vxc" */
+        asked[count++] = before->list[i];
+    }
+    for (size_t i = 0; i < whole; i++) {
+        asked[count++] = words->list[i];
+    }
+    asked[count++] = word;
+    (void)vxc_worker_ask(worker, asked, count, &lines);
+    if (lines.size > 0) {
+        add_lines(choices, vxc_buffer_slice(&lines), word);
+    }
+    if (whole == 0) {
+        add(choices, "exit", 4, word);
+    }
+    vxc_buffer_free(&lines);
+    free(asked);
+}
+
+/* ---- hints ---- */
+
+static int option_of(const char *word)
+{
+    for (int id = 0; id < VXC_OPTIONS_COUNT; id++) {
+        const struct vxc_option *o = &vxc_options[id];
+        if ((word[1] == '-' && strcmp(word + 2, o->name) == 0) ||
+            (word[1] == o->letter && o->letter != 0 && word[2] == '\0')) {
+            return id;
+        }
+    }
+    return -1;
+}
+
+static bool is_option(const char *word)
+{
+    return word[0] == '-' && word[1] != '\0' && !isdigit((unsigned char)word[1]);
+}
+
+/* The rest of "MAP KEY VALUE" behind so many arguments. */
+static const char *behind(const char *arguments, size_t count)
+{
+    for (; count > 0; count--) {
+        arguments += strcspn(arguments, " ");
+        arguments += strspn(arguments, " ");
+    }
+    return arguments;
+}
+
+const char *vxc_hint_find(const struct vxc_words *words)
+{
+    const struct vxc_family *family = NULL;
+    const struct vxc_cli_command *command = NULL;
+    size_t arguments = 0;
+
+    if (!words->last_ends) {
+        return "";
+    }
+    for (size_t i = 0; i < words->count; i++) {
+        const char *word = words->list[i];
+        const int option = is_option(word) ? option_of(word) : -1;
+        if (option >= 0 && vxc_options[option].argument != NULL && ++i == words->count) {
+            return vxc_options[option].argument;
+        }
+        if (is_option(word)) {
+            continue;
+        }
+        if (command != NULL) {
+            arguments++;
+        } else if (family != NULL) {
+            command = vxc_command_find(family, word);
+        } else {
+            family = vxc_family_find(word);
+            command = family == NULL ? NULL : vxc_command_find(family, ""); /* one by itself */
+        }
+        if (family == NULL) {
+            return "";
+        }
+    }
+    return command == NULL ? "" : behind(command->arguments, arguments);
+}

@@ -1,0 +1,149 @@
+#include "tools/vxc/shell/history.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { PATH_SIZE = 4096, FILE_SIZE_MAX = 8 * 1024 * 1024 };
+
+/* ---- what is kept off the disk ---- */
+
+bool vxc_history_is_secret(const char *line)
+{
+    /* "lock release" is followed by a handle, which is as good as the session. */
+    static const char *const words[] = {"passw",   "secret", "credential", "token",       "api-key",
+                                        "api_key", "apikey", "private",    "lock release"};
+
+    if (line[0] == ' ' || strchr(line, '\n') != NULL) {
+        return true;
+    }
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcasestr(line, words[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the file ---- */
+
+/* Makes the folders on the way, as the XDG base directory specification wants them. */
+static int make_folders(char *path)
+{
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        const int rv = mkdir(path, 0700);
+        const int failed = errno;
+        *slash = '/';
+        if (rv != 0 && failed != EEXIST) {
+            return failed;
+        }
+    }
+    return 0;
+}
+
+/* False: there is no home. */
+static bool find_path(char path[PATH_SIZE])
+{
+    const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
+    int size;
+
+    if (state != NULL && state[0] == '/') {
+        size = snprintf(path, PATH_SIZE, "%s/vxc/history", state);
+    } else if (home != NULL && home[0] == '/') {
+        size = snprintf(path, PATH_SIZE, "%s/.local/state/vxc/history", home);
+    } else {
+        return false;
+    }
+    return size < PATH_SIZE;
+}
+
+static int read_all(int fd, struct vxc_buffer *text)
+{
+    ssize_t size = 1;
+
+    while (size > 0 && text->size < FILE_SIZE_MAX) {
+        if (vxc_buffer_reserve(text, 65536) != VXC_OK) {
+            return VXC_ENOMEM;
+        }
+        size = pread(fd, text->data + text->size, 65536, (off_t)text->size);
+        text->size += size > 0 ? (size_t)size : 0;
+    }
+    return vxc_buffer_put_u8(text, 0);
+}
+
+/* The last VXC_HISTORY_LINES of the text. */
+static char *last_lines(char *text)
+{
+    char *at = text + strlen(text);
+    size_t lines = 0;
+
+    while (at > text && lines <= VXC_HISTORY_LINES) {
+        at--;
+        lines += *at == '\n';
+    }
+    return at > text ? at + 1 : text;
+}
+
+/* Under the file's lock: another shell may append meanwhile. */
+static void forget_old(int fd, const char *all, const char *kept)
+{
+    const size_t size = strlen(kept);
+
+    if ((size_t)(kept - all) > size && ftruncate(fd, 0) == 0) {
+        (void)!write(fd, kept, size); /* at worst, what was typed long ago is lost */
+    }
+}
+
+int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *failed)
+{
+    struct vxc_buffer text = {0};
+    char path[PATH_SIZE];
+    int fd;
+
+    *failed = 0;
+    if (!find_path(path)) {
+        return -1;
+    }
+    *failed = make_folders(path);
+    fd = *failed != 0 ? -1 : open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        *failed = *failed != 0 ? *failed : errno;
+        return -1;
+    }
+    (void)fchmod(fd, 0600); /* it may have been made by hand */
+    (void)flock(fd, LOCK_EX);
+    if (read_all(fd, &text) == VXC_OK) {
+        char *kept = last_lines((char *)text.data);
+        forget_old(fd, (const char *)text.data, kept);
+        for (char *line = strtok(kept, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+            each(data, line);
+        }
+    }
+    (void)flock(fd, LOCK_UN);
+    vxc_buffer_free(&text);
+    return fd;
+}
+
+void vxc_history_add(int fd, const char *line)
+{
+    struct vxc_buffer text = {0};
+
+    if (fd < 0 || vxc_history_is_secret(line)) {
+        return;
+    }
+    /* One write: lines of several shells do not mix. */
+    if (vxc_buffer_append(&text, line, strlen(line)) == VXC_OK &&
+        vxc_buffer_put_u8(&text, '\n') == VXC_OK) {
+        (void)!write(fd, text.data, text.size); /* a full disk costs a line of history */
+    }
+    vxc_buffer_free(&text);
+}

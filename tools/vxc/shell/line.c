@@ -1,0 +1,405 @@
+#include "tools/vxc/shell/line.h"
+
+#include "base/error.h"
+#include "tools/vxc/shell/cursor.h"
+#include "tools/vxc/shell/history.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/text/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <histedit.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <termios.h>
+#include <unistd.h>
+#include <wchar.h>
+
+struct vxc_line {
+    EditLine *edit;
+    History *history;
+    FILE *in, *out;
+    const struct vxc_cli *cli;
+    struct vxc_worker *worker;
+    const struct vxc_words *before;
+    const char *prompt;
+    struct termios terminal; /* as it is for commands */
+    int file;
+    bool hints;
+    bool hinted;  /* one stands behind the cursor */
+    bool dropped; /* a signal came */
+    struct vxc_buffer text;
+};
+
+static struct vxc_line *line_of(EditLine *edit)
+{
+    struct vxc_line *line = NULL;
+    (void)el_get(edit, EL_CLIENTDATA, &line);
+    return line;
+}
+
+static void show(const char *text, size_t size)
+{
+    (void)!write(STDOUT_FILENO, text, size); /* the next read sees that the terminal is gone */
+}
+
+static void show_text(const char *text)
+{
+    show(text, strlen(text));
+}
+
+/* ---- where the cursor is ---- */
+
+/* The words up to the cursor; false = there is something that sh would do and we do not. */
+static bool look(EditLine *edit, struct vxc_words *words)
+{
+    const LineInfo *info = el_line(edit);
+    char *typed = strndup(info->buffer, (size_t)(info->cursor - info->buffer));
+    enum vxc_words_end end;
+
+    if (typed == NULL) {
+        return false;
+    }
+    end = vxc_words_split(typed, words);
+    free(typed);
+    if (end == VXC_WORDS_REFUSED || end == VXC_WORDS_NO_MEMORY) {
+        vxc_words_free(words);
+        return false;
+    }
+    return true;
+}
+
+/* ---- hints ---- */
+
+static size_t columns_used(const struct vxc_line *line, const LineInfo *info)
+{
+    const struct vxc_slice typed = vxc_slice(info->buffer, (size_t)(info->lastchar - info->buffer));
+    return vxc_text_width(vxc_slice_of_string(line->prompt)) + vxc_text_width(typed);
+}
+
+/* Behind the cursor, in grey, stands what is still to be typed. The editor does not know of it: it
+ * is gone before the next key is dealt with. */
+static void draw_hint(struct vxc_line *line)
+{
+    const LineInfo *info = el_line(line->edit);
+    const size_t all = (size_t)vxc_terminal_columns(stdout);
+    const size_t room = all - 1 - columns_used(line, info) % all;
+    struct vxc_words words;
+    char text[512];
+
+    if (!line->hints || info->cursor != info->lastchar || info->cursor == info->buffer ||
+        !look(line->edit, &words)) {
+        return;
+    }
+    const struct vxc_slice hint = vxc_text_fit(vxc_slice_of_string(vxc_hint_find(&words)), room);
+    if (hint.size > 0) {
+        (void)snprintf(text, sizeof text, "\033[2m%.*s\033[0m\033[%zuD", (int)hint.size,
+                       (const char *)hint.data, vxc_text_width(hint));
+        show_text(text);
+        line->hinted = true;
+    }
+    vxc_words_free(&words);
+}
+
+static void wipe_hint(struct vxc_line *line)
+{
+    if (line->hinted) {
+        show_text("\033[K");
+        line->hinted = false;
+    }
+}
+
+/* ---- keys ---- */
+
+/* Waits for a key or a signal: false = a signal. One that comes between two keys is not missed, for
+ * they are let in only here. */
+static bool await_key(void)
+{
+    static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGWINCH};
+    struct pollfd keys = {.fd = STDIN_FILENO, .events = POLLIN};
+    sigset_t blocked, before;
+
+    (void)sigemptyset(&blocked);
+    for (size_t i = 0; i < sizeof heard / sizeof heard[0]; i++) {
+        (void)sigaddset(&blocked, heard[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &blocked, &before);
+    const int ready = vxc_worker_has_signal() ? -1 : ppoll(&keys, 1, NULL, &before);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    return ready > 0;
+}
+
+/* A byte: 1, 0 = the end, -1 = a signal, or the terminal is gone. */
+static int read_byte(struct vxc_line *line, char *byte)
+{
+    while (!await_key()) {
+        const int number = vxc_worker_signal();
+        if (number != 0) {
+            line->dropped = true;
+            show_text(number == SIGINT ? "^C" : "");
+            (void)(number != SIGINT ? raise(number) : 0); /* for who asks next */
+            return -1;
+        }
+        el_resize(line->edit); /* SIGWINCH */
+    }
+    return (int)read(STDIN_FILENO, byte, 1);
+}
+
+static int on_key(EditLine *edit, wchar_t *key)
+{
+    struct vxc_line *line = line_of(edit);
+    mbstate_t state = {0};
+    char byte;
+    int got;
+
+    draw_hint(line);
+    for (;;) {
+        got = read_byte(line, &byte);
+        if (got <= 0) {
+            break;
+        }
+        const size_t size = mbrtowc(key, &byte, 1, &state);
+        if (size == (size_t)-1) {
+            state = (mbstate_t){0}; /* no UTF-8: it is not typed */
+        } else if (size != (size_t)-2) {
+            break;
+        }
+    }
+    wipe_hint(line);
+    return got;
+}
+
+/* ---- Tab ---- */
+
+static size_t common_size(const struct vxc_choices *choices)
+{
+    size_t size = strlen(choices->list[0]);
+
+    for (size_t i = 1; i < choices->count; i++) {
+        size_t same = 0;
+        while (same < size && choices->list[i][same] == choices->list[0][same]) {
+            same++;
+        }
+        size = same;
+    }
+    while (size > 0 && ((uint8_t)choices->list[0][size] & 0xc0) == 0x80) {
+        size--; /* not within a character */
+    }
+    return size;
+}
+
+/* In columns, below the line. */
+static void list_choices(const struct vxc_choices *choices)
+{
+    enum { LINES_MAX = 20 };
+    const size_t room = (size_t)vxc_terminal_columns(stdout);
+    size_t width = 1;
+
+    for (size_t i = 0; i < choices->count; i++) {
+        const size_t own = vxc_text_width(vxc_slice_of_string(choices->list[i])) + 2;
+        width = own > width ? own : width;
+    }
+    const size_t columns = width < room ? room / width : 1;
+    const size_t lines = (choices->count + columns - 1) / columns;
+    show_text("\n");
+    for (size_t line = 0; line < lines && line < LINES_MAX; line++) {
+        for (size_t i = line; i < choices->count; i += lines) {
+            const char *choice = choices->list[i];
+            show_text(choice);
+            for (size_t at = vxc_text_width(vxc_slice_of_string(choice));
+                 i + lines < choices->count && at < width; at++) {
+                show_text(" ");
+            }
+        }
+        show_text("\n");
+    }
+    if (lines > LINES_MAX) {
+        show_text("…\n");
+    }
+}
+
+/* Puts the text in place of the word that has been begun. */
+static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_t size, bool whole)
+{
+    const LineInfo *info = el_line(edit);
+    struct vxc_buffer quoted = {0};
+    char *part = strndup(text, size);
+    size_t characters = 0;
+    bool done;
+
+    for (const char *c = info->buffer + word_at; c < info->cursor; c++) {
+        characters += ((uint8_t)*c & 0xc0) != 0x80;
+    }
+    done = part != NULL && vxc_words_quote(&quoted, part) == VXC_OK &&
+           (!whole || vxc_buffer_put_u8(&quoted, ' ') == VXC_OK) &&
+           vxc_buffer_put_u8(&quoted, 0) == VXC_OK;
+    if (done) {
+        el_deletestr(edit, (int)characters);
+        done = el_insertstr(edit, (const char *)quoted.data) == 0;
+    }
+    vxc_buffer_free(&quoted);
+    free(part);
+    return done;
+}
+
+static unsigned char on_tab(EditLine *edit, int key)
+{
+    struct vxc_line *line = line_of(edit);
+    const LineInfo *info = el_line(edit);
+    struct vxc_choices choices;
+    unsigned char result = CC_REFRESH_BEEP;
+    struct vxc_words words;
+
+    (void)key;
+    if (!look(edit, &words)) {
+        return CC_REFRESH_BEEP;
+    }
+    const size_t word_at = words.last_ends ? (size_t)(info->cursor - info->buffer) : words.last_at;
+    vxc_choices_find(&words, line->worker, line->before, &choices);
+    if (choices.count > 0) {
+        const size_t size = common_size(&choices);
+        /* A folder goes on with what is in it. */
+        const bool ends = choices.count == 1 && choices.list[0][size - (size > 0)] != '/';
+        if (choices.count > 1 &&
+            size == (words.last_ends ? 0 : strlen(words.list[words.count - 1]))) {
+            list_choices(&choices);
+            result = CC_REDISPLAY;
+        } else if (replace_word(edit, word_at, choices.list[0], size, ends)) {
+            result = CC_REFRESH;
+        }
+    }
+    vxc_choices_free(&choices);
+    vxc_words_free(&words);
+    return result;
+}
+
+/* ---- history ---- */
+
+static void recall(void *data, const char *text)
+{
+    struct vxc_line *line = data;
+    HistEvent event;
+
+    (void)history(line->history, &event, H_ENTER, text);
+}
+
+void vxc_line_remember(struct vxc_line *line, const char *text)
+{
+    recall(line, text);
+    vxc_history_add(line->file, text);
+}
+
+/* ---- the interface ---- */
+
+static char *on_prompt(EditLine *edit)
+{
+    static char prompt[128];
+
+    (void)snprintf(prompt, sizeof prompt, "%s", line_of(edit)->prompt);
+    return prompt;
+}
+
+static void on_resize(int number)
+{
+    (void)number; /* it interrupts await_key() */
+}
+
+static void open_history(struct vxc_line *line)
+{
+    HistEvent event;
+    int failed;
+
+    (void)history(line->history, &event, H_SETSIZE, (int)VXC_HISTORY_LINES);
+    (void)history(line->history, &event, H_SETUNIQUE, 1);
+    line->file = vxc_history_open(recall, line, &failed);
+    if (failed != 0) {
+        vxc_cli_say(line->cli, "the history will not be saved: %s", strerror(failed));
+    }
+}
+
+struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
+                              const struct vxc_words *before)
+{
+    const struct sigaction resize = {.sa_handler = on_resize};
+    const char *term = getenv("TERM");
+    struct vxc_line *line = calloc(1, sizeof *line);
+
+    if (line == NULL) {
+        return NULL;
+    }
+    *line =
+        (struct vxc_line){.cli = cli, .worker = worker, .before = before, .prompt = "", .file = -1};
+    line->hints = cli->out.color && term != NULL && strcmp(term, "dumb") != 0;
+    /* Not stdout, which shows what others wrote: the editor moves the cursor. */
+    line->in = fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3), "r");
+    line->out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), "w");
+    line->history = history_init();
+    if (line->in != NULL && line->out != NULL && line->history != NULL &&
+        tcgetattr(STDIN_FILENO, &line->terminal) == 0) {
+        line->edit = el_init("vxc", line->in, line->out, line->out);
+    }
+    if (line->edit == NULL) {
+        vxc_line_free(line);
+        return NULL;
+    }
+    open_history(line);
+    (void)sigaction(SIGWINCH, &resize, NULL);
+    (void)el_set(line->edit, EL_CLIENTDATA, line);
+    (void)el_set(line->edit, EL_PROMPT, on_prompt);
+    (void)el_set(line->edit, EL_EDITOR, "emacs");
+    (void)el_set(line->edit, EL_HIST, history, line->history);
+    /* el_set() would copy both texts and lose them. */
+    (void)el_wset(line->edit, EL_ADDFN, L"vxc-complete", L"complete the current word", on_tab);
+    (void)el_set(line->edit, EL_BIND, "^I", "vxc-complete", NULL);
+    (void)el_set(line->edit, EL_BIND, "^R", "em-inc-search-prev", NULL);
+    (void)el_source(line->edit, NULL); /* ~/.editrc has the last word */
+    (void)el_set(line->edit, EL_GETCFN, on_key);
+    return line;
+}
+
+enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const char **text)
+{
+    const char *typed;
+    int count = 0;
+
+    /* What a command has done to the terminal, or the one that was killed, ends here. */
+    (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &line->terminal);
+    line->prompt = prompt;
+    line->dropped = false;
+    (void)signal(SIGTSTP, SIG_IGN); /* nothing runs that Ctrl-Z could stop */
+    /* Before the prompt is seen: a key that comes at once is for the editor too. */
+    (void)el_set(line->edit, EL_PREP_TERM, 1);
+    typed = el_gets(line->edit, &count);
+    (void)signal(SIGTSTP, SIG_DFL);
+    if (line->dropped) {
+        show_text("\n");
+        return VXC_LINE_DROPPED;
+    }
+    if (typed == NULL || count <= 0) {
+        show_text("\n");
+        return VXC_LINE_OVER;
+    }
+    vxc_buffer_clear(&line->text);
+    if (vxc_buffer_append(&line->text, typed, strcspn(typed, "\r\n")) != VXC_OK ||
+        vxc_buffer_put_u8(&line->text, 0) != VXC_OK) {
+        return VXC_LINE_DROPPED;
+    }
+    *text = (const char *)line->text.data;
+    return VXC_LINE_TYPED;
+}
+
+void vxc_line_free(struct vxc_line *line)
+{
+    if (line->edit != NULL) {
+        el_end(line->edit); /* gives the terminal back */
+    }
+    if (line->history != NULL) {
+        history_end(line->history);
+    }
+    (void)(line->in != NULL ? fclose(line->in) : 0); /* was only read */
+    (void)(line->out != NULL ? fclose(line->out) : 0);
+    (void)(line->file >= 0 ? close(line->file) : 0);
+    vxc_buffer_free(&line->text);
+    free(line);
+}

@@ -1,0 +1,50 @@
+/* Writes a snapshot without a connection to a node: the steps that save --data and replay share.
+ * Both build a state from the files of a data directory, which they only read. */
+#ifndef VXC_TOOLS_VXC_SNAPSHOT_OFFLINE_H
+#define VXC_TOOLS_VXC_SNAPSHOT_OFFLINE_H
+
+#include "fsm/offline/catch_up.h"
+#include "storage/snapshot/scratch.h"
+#include "tools/vxc/snapshot/pipe.h"
+#include "tools/vxc/snapshot/snapshot.h"
+
+struct vxc_offline_save {
+    /* Set by the command. */
+    struct vxc_cli *cli;
+    const char *output; /* the argument that names it */
+    enum vxc_image_compression compression;
+    /* Sets `store` and `report`. Returns 0, or a code with `err`. */
+    int (*build)(struct vxc_offline_save *save);
+    /* Prints the result, after the snapshot has been written. */
+    void (*show)(const struct vxc_offline_save *save);
+    void *context; /* for those two */
+
+    const char *data;
+    int folder;                          /* of the data directory */
+    int lock;                            /* -1 = it is not locked */
+    uint64_t node_id, incarnation, life; /* 0 = unknown */
+    struct vxc_progress_bar bar;
+    struct vxc_scratch scratch;
+    struct vxc_store *store;
+    bool is_in_place;    /* the store is the directory's own file */
+    struct vxc_log *log; /* NULL = there is none */
+    struct vxc_fsm_catch_up_report report;
+    struct vxc_image_info info;
+    struct vxc_snapshot_pipe pipe;
+    struct vxc_error err;
+};
+
+/* Opens the directory of --data, builds the state and writes it. Returns the exit status. */
+int vxc_offline_save_run(struct vxc_offline_save *save);
+
+/* For `build`. These return 0, or a code with `err`. */
+int vxc_offline_save_read_identity(struct vxc_offline_save *save);
+int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
+/* Writes the next bytes of the state to `scratch`. `trickle` starts as zeros. */
+int vxc_offline_save_put(struct vxc_offline_save *save, struct vxc_disk_trickle *trickle,
+                         uint64_t offset, struct vxc_slice bytes);
+
+/* Warns, and returns true, if a site failover has removed the node. */
+bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *save);
+
+#endif

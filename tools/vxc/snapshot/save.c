@@ -1,0 +1,255 @@
+/* snapshot save: downloads a snapshot (node/data/download.h). A file is verified before it gets its
+ * name. A stream gets the bytes as they arrive, so its reader must check the exit status. */
+#include "base/error.h"
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+
+#include "node/data/download.h"
+#include "storage/snapshot/atomic_file.h"
+#include "storage/snapshot/snapshot.h"
+#include "tools/vxc/cli.h"
+#include "tools/vxc/snapshot/pipe.h"
+#include "tools/vxc/snapshot/snapshot.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+
+enum {
+    SIGNAL_MS = 50,      /* between checks for a signal, while a response is awaited */
+    KEEP_ALIVE_MS = 500, /* between requests to the node, while the pipe is full */
+};
+
+struct save {
+    struct vxc_cli *cli;
+    struct vxc_progress_bar bar;
+    const char *path; /* NULL: to a stream */
+    struct vxc_aside aside;
+    struct vxc_snapshot_pipe pipe;
+    struct vxc_download download;
+    struct vxc_buffer piece, record; /* the values of the last read, and of any other request */
+    struct vxc_buffer *awaited;      /* one of them, while a request is in flight */
+    uint64_t called_ms;              /* when the last request was sent */
+    struct vxc_error remote;         /* why it failed */
+    bool local;                      /* the destination has failed */
+    int code;
+    struct vxc_error err;
+};
+
+/* ---- the node ---- */
+
+static int show_progress(struct save *s, struct vxc_error *err)
+{
+    const struct vxc_snapshot_record *r = &s->download.snapshot;
+    const struct vxc_image_progress *bar = &s->bar.hooks;
+    const int step = r->step < VXC_IMAGE_CHECKING ? r->step : VXC_IMAGE_CHECKING;
+    const bool goes_on =
+        r->ready
+            ? bar->on_progress(bar->data, VXC_IMAGE_FETCHING, s->download.offset, r->file_bytes)
+            : bar->on_progress(bar->data, (enum vxc_image_step)step,
+                               r->done < r->total ? r->done : r->total, r->total);
+
+    return goes_on ? 0 : vxc_error_set(err, VXC_ECANCELED, "interrupted");
+}
+
+static void on_reply(void *data, const struct vxc_reply *reply)
+{
+    struct save *s = data;
+
+    if (reply->code != 0) {
+        (void)vxc_error_set(&s->remote, reply->code, "%s", reply->message);
+    } else if (s->awaited != NULL &&
+               vxc_buffer_append(s->awaited, reply->value.data, reply->value.size) != 0) {
+        (void)vxc_error_set(&s->remote, VXC_ENOMEM, "out of memory");
+    }
+    s->awaited = NULL;
+}
+
+/* Unlike vxc_client_call(), this notices a signal. */
+static int call(void *data, const struct vxc_request *request, struct vxc_bytes *value,
+                struct vxc_error *err)
+{
+    struct save *s = data;
+    struct vxc_buffer *buffer =
+        request->operation == VXC_CALL_SNAPSHOT_READ ? &s->piece : &s->record;
+    int rv;
+
+    vxc_buffer_clear(buffer);
+    s->awaited = buffer;
+    s->remote.code = 0;
+    s->called_ms = vxc_clock_now_ms();
+    rv = vxc_client_submit(s->cli->client, request, s, on_reply);
+    if (rv != 0) {
+        return vxc_error_set(err, rv, "%s", vxc_client_message(s->cli->client));
+    }
+    while (rv == 0 && s->awaited != NULL) {
+        (void)vxc_client_wait(s->cli->client, SIGNAL_MS);
+        rv = show_progress(s, err);
+    }
+    if (rv == 0 && s->remote.code != 0) {
+        *err = s->remote;
+        rv = err->code;
+    }
+    *value = (struct vxc_bytes){buffer->data, buffer->size};
+    return rv;
+}
+
+static int on_pause(void *data, unsigned ms, struct vxc_error *err)
+{
+    if (ms != 0) {
+        (void)poll(NULL, 0, (int)ms); /* may be shorter */
+    }
+    return show_progress(data, err);
+}
+
+/* ---- the destination ---- */
+
+static bool on_full_pipe(void *data)
+{
+    struct save *s = data;
+
+    s->code = vxc_clock_now_ms() - s->called_ms < KEEP_ALIVE_MS
+                  ? show_progress(s, &s->err)
+                  : vxc_download_poll(&s->download, &s->err);
+    return s->code == 0;
+}
+
+static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
+{
+    struct save *s = data;
+    struct vxc_error own = {0};
+    const int rv = s->path != NULL
+                       ? vxc_aside_write(&s->aside, bytes, size, &own)
+                       : vxc_snapshot_pipe_write(&s->pipe, bytes, size, on_full_pipe, s, &own);
+
+    if (rv != 0 && s->code == 0) {
+        s->local = true;
+        *err = own;
+        return rv;
+    }
+    return s->code;
+}
+
+static int download(struct save *s, enum vxc_image_compression compression)
+{
+    if (s->path != NULL) {
+        int rv;
+
+        vxc_aside_close(&s->aside);
+        rv = vxc_aside_open_destination(&s->aside, s->path, &s->err);
+        s->local = rv != 0;
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return vxc_download_run(&s->download, compression, &s->err);
+}
+
+/* A snapshot ends with its connection. The save starts again unless it has written to a stream, or
+ * has got no further than an earlier attempt for the whole timeout. */
+static int download_with_restarts(struct save *s, enum vxc_image_compression compression)
+{
+    uint64_t farthest = 0;
+    uint64_t advanced_ms = 0;
+
+    for (;;) {
+        const int rv = download(s, compression);
+
+        if (advanced_ms == 0 || s->download.offset > farthest) {
+            farthest = s->download.offset;
+            advanced_ms = s->called_ms;
+        }
+        if (rv != VXC_ENOTFOUND || s->local || s->pipe.written != 0 ||
+            vxc_clock_now_ms() - advanced_ms >= s->cli->timeout_ms) {
+            return rv;
+        }
+        s->code = 0;
+        vxc_bar_clear(&s->bar.bar);
+        vxc_cli_say(s->cli, "the connection to the node was lost; starting the snapshot again");
+    }
+}
+
+/* ---- all of it ---- */
+
+static int fail(struct save *s)
+{
+    int rv;
+
+    if (s->path == NULL && s->local && s->code == VXC_ECLOSED) {
+        return vxc_cli_fail(s->cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", s->err.text);
+    }
+    if (s->path == NULL && !s->local && s->pipe.written > 0) {
+        (void)vxc_error_prefix(&s->err, "the snapshot on %s is incomplete", s->pipe.name);
+    }
+    if (s->local || s->code == VXC_ECANCELED) {
+        return vxc_snapshot_fail(s->cli, &s->bar, s->code, &s->err);
+    }
+    if (s->code == VXC_ENOTFOUND) {
+        return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED, "%s", s->err.text);
+    }
+    if (s->code == VXC_EKIND) {
+        return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED,
+                            "this node's version cannot save a snapshot while running; upgrade it, "
+                            "or stop it and use --data DIR");
+    }
+    rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
+    if (rv == VXC_EXIT_UNREACHED) {
+        vxc_cli_say(s->cli, "if the node is stopped or its cluster has permanently lost quorum, "
+                            "save from its files with --data DIR");
+    }
+    return rv;
+}
+
+static int save(struct save *s, enum vxc_image_compression compression)
+{
+    int rv;
+
+    vxc_thread_stand_back(); /* on the machine of a node, its clients come first */
+    s->download = (struct vxc_download){.data = s, .call = call, .put = put, .pause = on_pause};
+    s->code = download_with_restarts(s, compression);
+    if (s->code == 0) {
+        s->local = true;
+        s->code = s->path != NULL
+                      ? vxc_image_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
+                      : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
+    }
+    vxc_aside_close(&s->aside);
+    vxc_progress_end(&s->bar);
+    if (s->code == 0) {
+        vxc_cli_say(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
+                    s->path == NULL ? s->pipe.name : s->path, s->download.offset,
+                    s->download.snapshot.index);
+    }
+    rv = s->code == 0 ? VXC_EXIT_DONE : fail(s);
+    if (s->code != 0 ||
+        s->awaited != NULL) { /* the snapshot ends, and so does a request in flight */
+        vxc_client_free(s->cli->client);
+        s->cli->client = NULL;
+    }
+    vxc_buffer_free(&s->piece);
+    vxc_buffer_free(&s->record);
+    return rv;
+}
+
+int vxc_run_snapshot_save(struct vxc_cli *cli)
+{
+    enum vxc_image_compression compression;
+    struct save s = {.cli = cli, .path = cli->argv[0], .aside = {.fd = -1}};
+    int rv = vxc_snapshot_compression(cli, &compression);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_cli_has(cli, VXC_OPTION_DATA)) {
+        return vxc_run_snapshot_save_offline(cli, compression);
+    }
+    rv = vxc_snapshot_pipe_open(cli, s.path, &s.pipe);
+    s.path = s.pipe.name != NULL ? NULL : s.path;
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_progress_begin(cli, &s.bar);
+    if (rv == 0) {
+        rv = save(&s, compression);
+    }
+    vxc_snapshot_pipe_close(&s.pipe);
+    return rv;
+}

@@ -1,0 +1,243 @@
+#include "tools/vxc/status/poll_once.h"
+
+#include "base/error.h"
+#include "base/minmax.h"
+#include "base/system/clock.h"
+
+/* ---- identity ---- */
+
+/* Merges the rows of a node that has two addresses. The id that a node reports takes precedence
+ * over the member list, and the address in the member list over an endpoint. */
+static void merge_aliases(struct vxc_status_poll *census)
+{
+    for (size_t i = 0; i < census->count;) {
+        struct vxc_status_poll_row *row = &census->rows[i], *first = census->rows;
+
+        if (row->status != NULL) {
+            row->id = row->parsed->node_id;
+        }
+        while (first < row && (row->id == 0 || first->id != row->id ||
+                               vxc_statuses_are_split(first->parsed, row->parsed))) {
+            first++;
+        }
+        if (first == row) {
+            i++;
+            continue;
+        }
+        if (first->status == NULL && row->status != NULL) {
+            vxc_status_poll_disconnect(first);
+            first->status = json_incref(row->status);
+            first->parsed = row->parsed;
+            first->requested_ms = first->sampled_ms = row->requested_ms;
+            first->is_indirect = row->is_indirect;
+            first->client = row->client;
+            row->parsed = NULL;
+            row->client = NULL;
+        }
+        vxc_status_poll_remove(census, i);
+    }
+}
+
+/* ---- polling once ---- */
+
+/* Accepted by a node that is at its connection limit. */
+#define CLIENT_NAME "vxc status"
+
+/* A member without a usable address is shown as unreachable. */
+static int request(struct vxc_status_poll *census, struct vxc_status_poll_row *row)
+{
+    const int rv = vxc_status_poll_request(census, row);
+
+    return rv == VXC_EADDRESS ? VXC_OK : rv;
+}
+
+/* Waits for I/O or a timer, and handles it. */
+static void advance(struct vxc_status_poll *census)
+{
+    struct pollfd fds[VXC_STATUS_POLL_MAX];
+    int64_t wait_ms = -1; /* every request has a deadline */
+
+    const nfds_t count = vxc_status_poll_fds(census, fds, &wait_ms);
+    if (count > 0) {
+        (void)poll(fds, count, (int)wait_ms);
+    }
+    vxc_status_poll_dispatch(census);
+}
+
+static void await_all(struct vxc_status_poll *census)
+{
+    vxc_status_poll_dispatch(census);
+    while (vxc_status_poll_is_waiting(census)) {
+        advance(census);
+    }
+}
+
+/* Polls all rows and the endpoints, then disconnects. Returns 0, or an exit status after a
+ * message. */
+static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *census, uint64_t timeout_ms)
+{
+    int rv = VXC_OK;
+
+    census->client_name = CLIENT_NAME;
+    census->timeout_ms = timeout_ms;
+    vxc_status_poll_add_endpoints(census);
+    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
+        rv = request(census, &census->rows[i]);
+    }
+    if (rv == VXC_OK) {
+        await_all(census);
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        vxc_status_poll_disconnect(&census->rows[i]);
+    }
+    return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
+}
+
+static void complete_voter_flags(struct vxc_status *status, const struct vxc_members *members)
+{
+    for (size_t i = 0; status != NULL && status->lacks_voter_flags && i < status->member_count;
+         i++) {
+        const struct vxc_member *member = vxc_members_find(members, status->members[i].id);
+
+        status->members[i].is_voter =
+            member != NULL ? member->rank != VXC_RANK_STANDBY : status->members[i].is_voter;
+    }
+}
+
+int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
+                    struct vxc_status_poll *census)
+{
+    bool has_response = false;
+
+    *census = (struct vxc_status_poll){.endpoints = cli->endpoints};
+    if (cli->client != NULL) {
+        vxc_client_cluster_id(cli->client, &census->cluster);
+    }
+    for (size_t i = 0; i < members->count; i++) {
+        (void)vxc_status_poll_add(census, members->list[i].id, members->list[i].address);
+    }
+    const int rv = poll_once(cli, census, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS));
+    for (size_t i = 0; i < census->count; i++) {
+        has_response = has_response || census->rows[i].status != NULL;
+        complete_voter_flags(census->rows[i].parsed, members);
+    }
+    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
+         r++) {
+        if (r->err.code == VXC_EDENIED && has_response) {
+            vxc_cli_say(cli, "%s denies access: %s", r->address, r->err.text);
+        }
+    }
+    merge_aliases(census);
+    vxc_status_poll_sort(census);
+    return rv;
+}
+
+json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
+                       struct vxc_census_response *response)
+{
+    struct vxc_status_poll census = {.endpoints = address};
+    const struct vxc_status_poll_row *row = &census.rows[0];
+
+    (void)poll_once(cli, &census, timeout_ms); /* a failure leaves the row without a status */
+    if (response != NULL) {
+        *response = (struct vxc_census_response){.err = row->err, .cause = row->cause};
+        response->parsed = row->parsed != NULL ? *row->parsed : response->parsed;
+    }
+    json_t *status = json_incref(row->status);
+    vxc_status_poll_free(&census);
+    return status;
+}
+
+/* ---- exploring ---- */
+
+enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones that waited for the distant ones */
+
+/* Polls a member unless it has a row already. */
+static int add_member(struct vxc_status_poll *census, const json_t *member)
+{
+    const uint64_t id = vxc_status_number(member, "id");
+    const char *address = json_string_value(json_object_get(member, "address"));
+    struct vxc_status_poll_row *row;
+
+    if (address == NULL) {
+        return VXC_OK;
+    }
+    for (row = census->rows; row < census->rows + census->count; row++) {
+        if (strcmp(row->address, address) == 0) {
+            row->id = row->id == 0 ? id : row->id;
+            return VXC_OK;
+        }
+        if (vxc_status_number(row->status, "node_id") == id) {
+            return VXC_OK;
+        }
+    }
+    row = vxc_status_poll_add(census, id, address);
+    return row == NULL ? VXC_OK : request(census, row);
+}
+
+static int add_members(struct vxc_status_poll *census, struct vxc_status_poll_row *row)
+{
+    const json_t *members = json_object_get(row->status, "members");
+    int rv = VXC_OK;
+
+    if (json_array_size(members) > 0) {
+        vxc_status_poll_learn_cluster(census, row);
+    }
+    for (size_t i = 0; rv == VXC_OK && i < json_array_size(members); i++) {
+        rv = add_member(census, json_array_get(members, i));
+    }
+    return rv;
+}
+
+int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
+                       vxc_census_done_cb is_done, const void *data)
+{
+    bool done = false;
+    int rv = VXC_OK;
+
+    *census = (struct vxc_status_poll){
+        .endpoints = cli->endpoints, .client_name = CLIENT_NAME, .timeout_ms = timeout_ms};
+    vxc_status_poll_add_endpoints(census);
+    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
+        rv = request(census, &census->rows[i]);
+    }
+    while (rv == VXC_OK && !done && vxc_status_poll_is_waiting(census)) {
+        advance(census);
+        for (size_t i = 0; rv == VXC_OK && !done && i < census->count; i++) {
+            done = is_done != NULL && is_done(&census->rows[i], data);
+            rv = done ? VXC_OK : add_members(census, &census->rows[i]);
+        }
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        if (census->rows[i].status == NULL) {
+            vxc_status_poll_disconnect(&census->rows[i]);
+        }
+    }
+    merge_aliases(census);
+    vxc_status_poll_sort(census);
+    return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
+}
+
+/* Whether the response has aged for longer than a new one would take. */
+static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
+{
+    return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;
+}
+
+int vxc_census_refresh(struct vxc_cli *cli, struct vxc_status_poll *census)
+{
+    for (int round = 0; round < REFRESH_ROUNDS; round++) {
+        const uint64_t now_ms = vxc_clock_now_ms();
+
+        for (struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count; r++) {
+            const bool is_due = r->status != NULL && (round == 0 || is_outdated(r, now_ms));
+            const int rv = is_due ? request(census, r) : VXC_OK;
+
+            if (rv != VXC_OK) {
+                return vxc_cli_fail_code(cli, rv, "");
+            }
+        }
+        await_all(census);
+    }
+    return 0;
+}

@@ -1,0 +1,188 @@
+/* `vxc top -o json`: what the screen shows, as one object. */
+#include "base/error.h"
+
+#include "tools/vxc/text/text.h"
+#include "tools/vxc/top/view.h"
+
+/* Out of memory shortens what is shown, here and below. */
+static void put(json_t *object, const char *name, json_t *value)
+{
+    (void)json_object_set_new(object, name, value);
+}
+
+static void put_number(json_t *object, const char *name, uint64_t number)
+{
+    put(object, name, json_integer((json_int_t)number));
+}
+
+/* What is not UTF-8 is given as NAME64, as everywhere. */
+static void put_bytes(json_t *object, const char *name, struct vxc_slice slice)
+{
+    struct vxc_buffer member = {0};
+
+    if (vxc_buffer_put_u8(&member, '{') == VXC_OK &&
+        vxc_text_json_member(&member, name, slice) == VXC_OK &&
+        vxc_buffer_put_u8(&member, '}') == VXC_OK) {
+        json_t *parsed = json_loadb((const char *)member.data, member.size, JSON_ALLOW_NUL, NULL);
+        (void)json_object_update(object, parsed);
+        json_decref(parsed);
+    }
+    vxc_buffer_free(&member);
+}
+
+static void put_name(json_t *object, const char *name, const struct vxc_top_name *bytes)
+{
+    put_bytes(object, name, vxc_slice(bytes->data, bytes->size));
+}
+
+static void put_process(json_t *object, struct vxc_process process)
+{
+    put_bytes(object, "program", process.program);
+    put_bytes(object, "host", process.host);
+    put_number(object, "pid", process.pid);
+}
+
+/* Null = not known. */
+static json_t *real(bool known, double value)
+{
+    return known ? json_real((double)(int64_t)(value * 10 + 0.5) / 10) : json_null();
+}
+
+static void put_figures(json_t *object, const struct vxc_top_look *look,
+                        const struct vxc_status_poll_row *m)
+{
+    static const char *const copied[] = {"term",        "commit_index", "applied_index",
+                                         "connections", "uptime_ms",    "version",
+                                         "site",        "epoch",        "lag_ms"};
+    const struct vxc_top_rates rates = vxc_top_rates_of(m);
+    const uint64_t p99_us = vxc_top_flush_p99_us(m);
+    unsigned percent;
+    uint64_t lag;
+
+    for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
+        json_t *value = json_object_get(m->status, copied[i]);
+        put(object, copied[i], value == NULL ? json_null() : json_incref(value));
+    }
+    put(object, "lag_entries",
+        vxc_top_lag_of(look, m, &lag) ? json_integer((json_int_t)lag) : json_null());
+    put_number(object, "flush_recent_us", vxc_status_number(m->status, "flush_us_recent"));
+    put(object, "flush_p99_us", p99_us == 0 ? json_null() : json_integer((json_int_t)p99_us));
+    put(object, "writes_per_second", real(rates.known, rates.writes));
+    put(object, "reads_per_second", real(rates.known, rates.reads));
+    const char *fullest = vxc_top_fullest(m, &percent);
+    put(object, "fullest_bound", fullest == NULL ? json_null() : json_string(fullest));
+    put_number(object, "fullest_percent", percent);
+}
+
+static json_t *member_json(const struct vxc_top_look *look, const struct vxc_status_poll_row *m,
+                           const char *summary)
+{
+    const char *role = json_string_value(json_object_get(m->status, "role"));
+    char trouble[VXC_TROUBLE_SIZE + VXC_ERROR_TEXT_MAX + 2];
+    json_t *object = json_object();
+
+    put(object, "id", m->id == 0 ? json_null() : json_integer((json_int_t)m->id));
+    put(object, "address", json_string(m->address));
+    put(object, "answers", json_boolean(m->status != NULL));
+    put(object, "role", json_string(m->status != NULL && role != NULL ? role : "unreachable"));
+    if (m->status != NULL) {
+        put_figures(object, look, m);
+    }
+    /* The error of a failed request replaces "no answer", but follows what the primary reports. */
+    const char *error = m->status == NULL ? m->err.text : "";
+    summary = error[0] != '\0' && strcmp(summary, "no answer") == 0 ? "" : summary;
+    (void)snprintf(trouble, sizeof trouble, "%s%s%s", summary,
+                   summary[0] != '\0' && error[0] != '\0' ? "; " : "", error);
+    put(object, "trouble", json_string(trouble));
+    return object;
+}
+
+static json_t *locks_json(const struct vxc_top_page *page)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < page->locks_count; i++) {
+        const struct vxc_top_lock *l = &page->locks[i];
+        json_t *lock = json_object();
+        put_name(lock, "name", &l->name);
+        put_name(lock, "namespace", &l->place);
+        put_number(lock, "waiting", l->waiting);
+        put_name(lock, "owner", &l->owner);
+        put_number(lock, "session", l->session);
+        put_number(lock, "token", l->token);
+        put_process(lock, vxc_top_process_of(&l->process));
+        (void)json_array_append_new(list, lock);
+    }
+    return list;
+}
+
+static json_t *sessions_json(const struct vxc_top_page *page)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < page->sessions_count; i++) {
+        const struct vxc_top_session *s = &page->sessions[i];
+        json_t *session = json_object();
+        put_number(session, "session", s->id);
+        put_name(session, "name", &s->name);
+        put_name(session, "address", &s->address);
+        put(session, "connected", json_boolean(s->connected));
+        put_number(session, "idle_ms", s->idle_ms);
+        put_number(session, "locks_held", s->locks_held);
+        put_number(session, "locks_waiting", s->locks_waiting);
+        put_process(session, vxc_top_process_of(&s->process));
+        (void)json_array_append_new(list, session);
+    }
+    return list;
+}
+
+static json_t *clients_json(const struct vxc_top_view *view)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < view->client_count; i++) {
+        const struct vxc_msg_connection_info *c = &view->clients[i].info;
+        json_t *client = json_object();
+
+        put_process(client, VXC_PROCESS_OF_FIELDS(c));
+        put_bytes(client, "name", c->client_name);
+        put_bytes(client, "address", c->address);
+        put_bytes(client, "user", c->user);
+        put_bytes(client, "namespace", c->namespace_name);
+        put_number(client, "connections", view->clients[i].connections);
+        put_number(client, "requests_per_second", c->requests_per_second);
+        put_number(client, "bytes_per_second", c->bytes_per_second);
+        put_number(client, "requests", c->requests);
+        put_number(client, "received_bytes", c->received_bytes);
+        put_number(client, "sent_bytes", c->sent_bytes);
+        (void)json_array_append_new(list, client);
+    }
+    return list;
+}
+
+json_t *vxc_top_json(const struct vxc_top_view *view)
+{
+    const struct vxc_status_poll_row *primary = vxc_top_primary(view->look);
+    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const json_t *status = primary == NULL ? NULL : primary->status;
+    json_t *object = json_object(), *members = json_array();
+
+    put(object, "primary_id",
+        primary == NULL ? json_null() : json_integer((json_int_t)primary->id));
+    put_number(object, "term", vxc_status_number(status, "term"));
+    put_number(object, "members_answering", vxc_top_answering(view->look));
+    put_number(object, "sessions_total", vxc_status_number(status, "sessions"));
+    put_number(object, "locks_held", vxc_status_number(status, "locks_held"));
+    put_number(object, "locks_waiting", vxc_status_number(status, "locks_waiting"));
+    for (size_t i = 0; i < view->look->census.count; i++) {
+        (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i],
+                                                         view->look->diagnosis.troubles[i]));
+    }
+    put(object, "members", members);
+    put(object, "findings", vxc_findings_json(&view->look->diagnosis, VXC_NOTICE, VXC_CRITICAL));
+    put(object, "locks", locks_json(page));
+    put(object, "sessions", sessions_json(page));
+    put(object, "clients", clients_json(view));
+    put(object, "lists_are_part", json_boolean(page->is_part));
+    return object;
+}

@@ -1,0 +1,395 @@
+#include "tools/vxc/top/lists.h"
+
+#include "base/error.h"
+#include "base/permission.h"
+#include "client/auth/levels.h"
+#include "client/payload/payload.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000 };
+
+enum step {
+    STEP_NONE,
+    STEP_FIND,     /* the only namespace, which entering would create */
+    STEP_SESSIONS, /* they show whether any lock has a waiter */
+    STEP_LOCKS,
+    STEP_OWN_LOCKS, /* a server before 0.5.0 lists only those of the client's namespace */
+    STEP_CONNECTIONS,
+};
+
+struct vxc_top_lists {
+    char *endpoints;
+    const char *only; /* the one namespace to show; NULL = all */
+    bool is_found, is_entered;
+    bool is_upgraded;
+    struct vxc_client *client; /* in `only` once that is entered */
+    uint64_t answers;
+
+    enum step step;
+    enum vxc_top_order order;
+    enum vxc_top_client_order client_order;
+    bool anybody_waits;
+    size_t read; /* rows of this step */
+    bool replied;
+    int code;
+    char why[160];
+    struct vxc_top_page next, shown;
+    struct vxc_buffer connections;
+};
+
+/* ---- names ---- */
+
+static void take_name(struct vxc_top_name *name, struct vxc_slice bytes)
+{
+    name->cut = bytes.size > sizeof name->data;
+    name->size = name->cut ? sizeof name->data : bytes.size;
+    if (name->size > 0) {
+        memcpy(name->data, bytes.data, name->size);
+    }
+}
+
+static void take_process(struct vxc_top_process *to, struct vxc_process process)
+{
+    take_name(&to->program, process.program);
+    take_name(&to->host, process.host);
+    to->pid = process.pid;
+}
+
+static int compare_names(const struct vxc_top_name *a, const struct vxc_top_name *b)
+{
+    const size_t size = a->size < b->size ? a->size : b->size;
+    const int order = memcmp(a->data, b->data, size);
+
+    return order != 0 ? order : (a->size > b->size) - (a->size < b->size);
+}
+
+/* ---- the first ones of a list ---- */
+
+static int falling(uint64_t a, uint64_t b)
+{
+    return (a < b) - (a > b);
+}
+
+static int compare_sessions(const struct vxc_top_session *a, const struct vxc_top_session *b,
+                            enum vxc_top_order order)
+{
+    int rv = 0;
+
+    if (order == VXC_TOP_BY_NAME) {
+        rv = compare_names(&a->name, &b->name);
+    } else if (order == VXC_TOP_BY_IDLE) {
+        rv = falling(a->idle_ms, b->idle_ms);
+    } else {
+        rv = falling(a->locks_waiting, b->locks_waiting);
+        rv = rv != 0 ? rv : falling(a->locks_held, b->locks_held);
+    }
+    return rv != 0 ? rv : (a->id > b->id) - (a->id < b->id);
+}
+
+static void keep_session(struct vxc_top_page *page, const struct vxc_top_session *s,
+                         enum vxc_top_order order)
+{
+    size_t at = page->sessions_count;
+
+    page->is_part = page->is_part || at == VXC_TOP_ROWS_MAX;
+    while (at > 0 && compare_sessions(s, &page->sessions[at - 1], order) < 0) {
+        at--;
+    }
+    if (at == VXC_TOP_ROWS_MAX) {
+        return;
+    }
+    page->sessions_count += page->sessions_count < VXC_TOP_ROWS_MAX;
+    memmove(&page->sessions[at + 1], &page->sessions[at],
+            (page->sessions_count - at - 1) * sizeof page->sessions[0]);
+    page->sessions[at] = *s;
+}
+
+static void keep_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
+{
+    size_t at = page->locks_count;
+
+    page->is_part = page->is_part || at == VXC_TOP_ROWS_MAX;
+    while (at > 0 && l->waiting > page->locks[at - 1].waiting) {
+        at--;
+    }
+    if (at == VXC_TOP_ROWS_MAX) {
+        return;
+    }
+    page->locks_count += page->locks_count < VXC_TOP_ROWS_MAX;
+    memmove(&page->locks[at + 1], &page->locks[at],
+            (page->locks_count - at - 1) * sizeof page->locks[0]);
+    page->locks[at] = *l;
+}
+
+/* ---- rows ---- */
+
+static bool is_only(const struct vxc_top_lists *l, struct vxc_slice name)
+{
+    return vxc_slice_equal(name, vxc_slice_of_string(l->only));
+}
+
+static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
+{
+    struct vxc_message m;
+    const struct vxc_msg_session_info *r = &m.session_info;
+    struct vxc_top_session s;
+
+    if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) != VXC_OK ||
+        (l->only != NULL && l->is_upgraded && !is_only(l, r->namespace_name))) {
+        return;
+    }
+    s = (struct vxc_top_session){.id = r->session,
+                                 .idle_ms = r->idle_ms,
+                                 .locks_held = r->locks_held,
+                                 .locks_waiting = r->locks_waiting,
+                                 .connected = r->connected};
+    take_name(&s.name, r->name.size > 0 ? r->name : r->node_id);
+    take_name(&s.address, r->address);
+    take_process(&s.process, VXC_PROCESS_OF_FIELDS(r));
+    keep_session(&l->next, &s, l->order);
+    l->anybody_waits = l->anybody_waits || s.locks_waiting > 0;
+}
+
+static void take_lock(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_bytes record)
+{
+    struct vxc_message m;
+    struct vxc_msg_lock_info *r = &m.lock_info;
+    struct vxc_top_lock lock;
+
+    if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(record), &m) != VXC_OK ||
+        r->waiting == 0) {
+        return;
+    }
+    if (l->step == STEP_OWN_LOCKS) {
+        r->namespace_name = vxc_slice_of(vxc_text(l->only));
+    }
+    if (l->only != NULL && !is_only(l, r->namespace_name)) {
+        return;
+    }
+    lock = (struct vxc_top_lock){
+        .session = r->session, .token = r->token, .waiting = r->waiting, .held = r->held};
+    take_name(&lock.name, vxc_slice_of(name));
+    take_name(&lock.place, r->namespace_name);
+    take_name(&lock.owner, r->owner);
+    take_process(&lock.process, VXC_PROCESS_OF_FIELDS(r));
+    keep_lock(&l->next, &lock);
+}
+
+/* ---- asking ---- */
+
+static void on_page(void *data, const struct vxc_reply *reply);
+
+static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
+{
+    static const int operations[] = {[STEP_FIND] = VXC_CALL_NAMESPACE_LIST,
+                                     [STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
+                                     [STEP_LOCKS] = VXC_CALL_LOCK_SEARCH,
+                                     [STEP_OWN_LOCKS] = VXC_CALL_LOCK_LIST};
+    struct vxc_request request = l->step == STEP_CONNECTIONS
+                                     ? vxc_top_clients_request(l->client_order)
+                                     : vxc_request(operations[l->step]);
+
+    request.what = l->step == STEP_LOCKS ? VXC_LOCKS_AWAITED : request.what;
+    request.cursor = cursor;
+    request.limit_rows = PAGE_ROWS;
+    request.timeout_ms = PATIENCE_MS;
+    l->replied = false;
+    l->code = vxc_client_submit(l->client, &request, l, on_page);
+    if (l->code != VXC_OK) {
+        (void)snprintf(l->why, sizeof l->why, "%s", vxc_strerror(l->code));
+        l->replied = true;
+    }
+}
+
+static void on_page(void *data, const struct vxc_reply *reply)
+{
+    struct vxc_top_lists *l = data;
+    struct vxc_rows rows = reply->rows;
+    struct vxc_bytes first, second;
+
+    l->replied = true;
+    l->answers++;
+    if (l->step == STEP_CONNECTIONS) { /* the other lists are shown without them */
+        vxc_top_clients_keep(&l->connections, reply);
+        return;
+    }
+    l->code = reply->code;
+    if (reply->code != VXC_OK) {
+        (void)snprintf(l->why, sizeof l->why, "%s", reply->message);
+        return;
+    }
+    while (vxc_rows_next(&rows, &first, &second)) {
+        l->read++;
+        if (l->step == STEP_FIND) {
+            l->is_found = l->is_found || is_only(l, vxc_slice_of(first));
+        } else if (l->step == STEP_SESSIONS) {
+            take_session(l, second.size > 0 ? second : first);
+        } else {
+            take_lock(l, first, second);
+        }
+    }
+    if (reply->next.data != NULL) {
+        if (l->read < VXC_TOP_READ_MAX || l->step == STEP_FIND) {
+            submit(l, reply->next);
+        } else {
+            l->next.is_part = true;
+        }
+    }
+}
+
+static void on_notice(void *data, const struct vxc_notice *notice)
+{
+    struct vxc_top_lists *l = data;
+
+    l->answers += notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* to the hello, and who is where */
+}
+
+static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
+{
+    struct vxc_client_options options = vxc_client_options();
+
+    options.endpoints = l->endpoints;
+    options.client_name = "vxc top";
+    options.timeout_ms = PATIENCE_MS;
+    options.data = l;
+    options.on_notice = on_notice;
+    options.namespace_name = name;
+    return vxc_client_create(&options, client);
+}
+
+/* ---- step by step ---- */
+
+static void enter_only(struct vxc_top_lists *l)
+{
+    struct vxc_client *client = NULL;
+
+    l->code = l->is_found ? dial(l, vxc_text(l->only), &client) : VXC_ENOTFOUND;
+    if (l->code == VXC_OK) {
+        vxc_client_free(l->client);
+        l->client = client;
+        l->is_entered = true;
+        return;
+    }
+    (void)snprintf(l->why, sizeof l->why, "%s",
+                   l->is_found
+                       ? vxc_strerror(l->code)
+                       : "the namespace does not exist, or this user has no permission for it");
+}
+
+static enum step next_step(struct vxc_top_lists *l)
+{
+    const bool is_tenant = (vxc_client_levels(l->client) & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) == 0;
+
+    if (l->step == STEP_LOCKS && l->code == VXC_EKIND) {
+        l->next.is_part = l->next.is_part || l->only == NULL;
+        return STEP_OWN_LOCKS;
+    }
+    if (l->step == STEP_FIND && l->code == VXC_OK) {
+        enter_only(l);
+    }
+    if (l->code != VXC_OK || l->step == STEP_CONNECTIONS) {
+        return STEP_NONE;
+    }
+    if (l->step == STEP_FIND) {
+        return STEP_SESSIONS;
+    }
+    if (l->step == STEP_SESSIONS && l->anybody_waits) {
+        return STEP_LOCKS;
+    }
+    return is_tenant && l->only != NULL && l->only[0] != '\0' ? STEP_CONNECTIONS : STEP_NONE;
+}
+
+static void step_on(struct vxc_top_lists *l)
+{
+    l->read = 0;
+    l->step = next_step(l);
+    if (l->step != STEP_NONE) {
+        submit(l, vxc_bytes(NULL, 0));
+    } else if (l->code == VXC_OK) {
+        l->why[0] = '\0';
+        l->shown = l->next;
+    }
+}
+
+/* ---- the interface ---- */
+
+struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only)
+{
+    struct vxc_top_lists *l = calloc(1, sizeof *l);
+
+    if (l != NULL) {
+        l->only = only;
+        l->endpoints = strdup(endpoints);
+        if (l->endpoints == NULL || dial(l, vxc_text(""), &l->client) != VXC_OK) {
+            vxc_top_lists_free(l);
+            l = NULL;
+        }
+    }
+    return l;
+}
+
+void vxc_top_lists_free(struct vxc_top_lists *l)
+{
+    if (l != NULL) {
+        vxc_client_free(l->client); /* what is under way ends: on_page once more */
+        vxc_buffer_free(&l->connections);
+        free(l->endpoints);
+        free(l);
+    }
+}
+
+void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order,
+                       enum vxc_top_client_order client_order, bool is_upgraded)
+{
+    if (l->step != STEP_NONE) {
+        return;
+    }
+    memset(&l->next, 0, sizeof l->next);
+    l->order = order;
+    l->read = 0;
+    l->anybody_waits = false;
+    l->is_upgraded = is_upgraded;
+    l->client_order = client_order;
+    l->step = l->only != NULL && !l->is_entered ? STEP_FIND : STEP_SESSIONS;
+    submit(l, vxc_bytes(NULL, 0));
+}
+
+bool vxc_top_lists_turn(struct vxc_top_lists *l)
+{
+    (void)vxc_client_dispatch(l->client);
+    while (l->step != STEP_NONE && l->replied) {
+        step_on(l);
+    }
+    return l->step == STEP_NONE;
+}
+
+struct pollfd vxc_top_lists_poll(const struct vxc_top_lists *l, int64_t *timeout_ms)
+{
+    const int64_t own_ms = vxc_client_timeout_ms(l->client);
+
+    *timeout_ms = own_ms >= 0 && (*timeout_ms < 0 || own_ms < *timeout_ms) ? own_ms : *timeout_ms;
+    return (struct pollfd){.fd = vxc_client_fd(l->client),
+                           .events = vxc_client_poll_events(l->client)};
+}
+
+const struct vxc_buffer *vxc_top_lists_connections(const struct vxc_top_lists *l)
+{
+    return &l->connections;
+}
+
+uint64_t vxc_top_lists_answers(const struct vxc_top_lists *l)
+{
+    return l->answers;
+}
+
+const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *l)
+{
+    return &l->shown;
+}
+
+const char *vxc_top_lists_why(const struct vxc_top_lists *l)
+{
+    return l->why;
+}

@@ -1,0 +1,185 @@
+#include "tools/vxc/top/screen.h"
+
+#include "base/check.h"
+#include "base/error.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <termios.h>
+#include <unistd.h>
+
+/* Another page of the terminal, without cursor; and back. */
+static const char enter[] = "\033[?1049h\033[?25l\033[H\033[J";
+static const char leave[] = "\033[0m\033[?25h\033[?1049l";
+
+/* Of the process, as the terminal is. */
+static struct {
+    volatile sig_atomic_t open;
+    bool has_keys;
+    struct termios before;
+    int signals;
+    sigset_t mask;
+} screen = {.signals = -1};
+
+static void write_all(const void *data, size_t size)
+{
+    const char *at = data;
+
+    while (size > 0) {
+        const ssize_t n = write(STDOUT_FILENO, at, size);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            return; /* the terminal is gone; SIGHUP says so */
+        }
+        at += n;
+        size -= (size_t)n;
+    }
+}
+
+bool vxc_top_screen_can(void)
+{
+    const char *term = getenv("TERM");
+    return isatty(STDOUT_FILENO) == 1 && term != NULL && *term != '\0' && strcmp(term, "dumb") != 0;
+}
+
+/* Only calls that a signal handler may make. */
+static void give_back(void)
+{
+    if (screen.open) {
+        screen.open = 0;
+        write_all(leave, sizeof leave - 1);
+        if (screen.has_keys) {
+            (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &screen.before);
+        }
+    }
+}
+
+static void take(void)
+{
+    struct termios raw;
+
+    screen.has_keys = tcgetattr(STDIN_FILENO, &screen.before) == 0;
+    if (screen.has_keys) {
+        raw = screen.before;
+        raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO); /* ISIG stays: Ctrl-C and Ctrl-Z are signals */
+        raw.c_cc[VMIN] = 1;
+        raw.c_cc[VTIME] = 0;
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
+    }
+    screen.open = 1;
+    write_all(enter, sizeof enter - 1);
+}
+
+/* ---- ends that nobody planned ---- */
+
+static void on_crash(int number)
+{
+    give_back();
+    (void)raise(number); /* once more: SA_RESETHAND has made it deadly */
+}
+
+static void on_fatal(void *data)
+{
+    (void)data;
+    give_back();
+}
+
+static struct vxc_last_wish wish = {.run = on_fatal};
+
+static void expect_crashes(void)
+{
+    static const int deadly[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+    struct sigaction action = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND | SA_NODEFER};
+
+    for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
+        (void)sigaction(deadly[i], &action, NULL);
+    }
+    vxc_last_wish_add(&wish);
+}
+
+/* ---- the interface ---- */
+
+int vxc_top_screen_open(void)
+{
+    static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGWINCH};
+    sigset_t set;
+
+    (void)sigemptyset(&set);
+    for (size_t i = 0; i < sizeof heard / sizeof heard[0]; i++) {
+        (void)sigaddset(&set, heard[i]);
+    }
+    if (sigprocmask(SIG_BLOCK, &set, &screen.mask) != 0) {
+        return errno;
+    }
+    screen.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    if (screen.signals < 0) {
+        return errno;
+    }
+    expect_crashes();
+    take();
+    return 0;
+}
+
+void vxc_top_screen_close(void)
+{
+    give_back();
+    vxc_last_wish_withdraw(&wish);
+    (void)close(screen.signals);
+    screen.signals = -1;
+    (void)sigprocmask(SIG_SETMASK, &screen.mask, NULL);
+}
+
+void vxc_top_screen_size(size_t *columns, size_t *lines)
+{
+    struct winsize size;
+    const bool known =
+        ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 && size.ws_row > 0;
+
+    *columns = known ? size.ws_col : 80;
+    *lines = known ? size.ws_row : 24;
+}
+
+void vxc_top_screen_show(struct vxc_slice text)
+{
+    struct vxc_buffer all = {0};
+
+    /* In one piece, so that no half of it is seen. */
+    if (vxc_buffer_append(&all, "\033[H", 3) == VXC_OK &&
+        vxc_buffer_append(&all, text.data, text.size) == VXC_OK) {
+        write_all(all.data, all.size);
+    }
+    vxc_buffer_free(&all);
+}
+
+int vxc_top_screen_signals(void)
+{
+    return screen.signals;
+}
+
+int vxc_top_screen_keys(void)
+{
+    return screen.has_keys ? STDIN_FILENO : -1;
+}
+
+int vxc_top_screen_signal(void)
+{
+    struct signalfd_siginfo info;
+
+    while (read(screen.signals, &info, sizeof info) == (ssize_t)sizeof info) {
+        if (info.ssi_signo == SIGTSTP) {
+            give_back();
+            (void)raise(SIGSTOP); /* until fg or bg */
+            take();
+        } else if (info.ssi_signo != SIGWINCH) {
+            return (int)info.ssi_signo;
+        } else {
+            write_all("\033[J", 3); /* a wider terminal has rests of the narrow one */
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,131 @@
+/* Figures of a member, out of its statuses. */
+#include "base/stats/latency.h"
+
+#include "tools/vxc/top/poll.h"
+
+#include <stdlib.h>
+
+size_t vxc_top_answering(const struct vxc_top_look *look)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < look->census.count; i++) {
+        count += look->census.rows[i].status != NULL;
+    }
+    return count;
+}
+
+bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
+                    uint64_t *entries)
+{
+    const struct vxc_status_poll_row *primary = vxc_top_primary(look);
+
+    *entries = 0;
+    if (primary == NULL || member->status == NULL) {
+        return false;
+    }
+    const int64_t lag = primary->parsed->commit_index - member->parsed->applied_index;
+    *entries = lag > 0 ? (uint64_t)lag : 0; /* it may have answered later */
+    return true;
+}
+
+/* ---- rates ---- */
+
+static const json_t *counts_of(const json_t *status, const char *what)
+{
+    return json_object_get(json_object_get(json_object_get(status, "latency"), what), "counts");
+}
+
+/* How many there were since `before` (NULL = the start), up to this step. */
+static uint64_t counted(const json_t *now, const json_t *before, const char *what, size_t steps)
+{
+    const json_t *new = counts_of(now, what), *old = counts_of(before, what);
+    json_int_t sum = 0;
+
+    for (size_t i = 0; i < steps && i < json_array_size(new); i++) {
+        sum += json_integer_value(json_array_get(new, i)) -
+               json_integer_value(json_array_get(old, i)); /* 0 of what is not there */
+    }
+    return sum < 0 ? 0 : (uint64_t)sum;
+}
+
+#define SECONDS_MIN 0.05 /* a rate of less is chance */
+
+static double grown(const struct vxc_top_history *h, const char *name)
+{
+    return (double)vxc_status_number(h->now, name) - (double)vxc_status_number(h->before, name);
+}
+
+struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
+{
+    struct vxc_top_rates rates = {.known = false};
+    const struct vxc_top_history *h = m->data;
+    const double seconds = h == NULL || h->before == NULL ? 0 : grown(h, "uptime_ms") / 1000;
+
+    if (m->status == NULL || seconds < SECONDS_MIN ||
+        !json_equal(json_object_get(m->status, "role"), json_object_get(h->before, "role"))) {
+        return rates;
+    }
+    const double writes = (double)counted(m->status, h->before, "write", SIZE_MAX);
+    /* Whatever else was answered is a read, but for what we have asked ourselves. */
+    const double reads =
+        grown(h, "replies_total") - writes - ((double)h->own_now - (double)h->own_before);
+    rates.known = true;
+    rates.writes = writes / seconds;
+    rates.reads = reads > 0 ? reads / seconds : 0;
+    return rates;
+}
+
+/* ---- flushes ---- */
+
+uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
+{
+    enum { ENOUGH = 100 }; /* of fewer, the 99th of a hundred is only the longest */
+    const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
+    const struct vxc_top_history *h = m->data;
+    const json_t *before = h == NULL ? NULL : h->window;
+    uint64_t all = counted(m->status, before, "flush", SIZE_MAX);
+
+    if (all < ENOUGH) {
+        before = NULL;
+        all = counted(m->status, before, "flush", SIZE_MAX);
+    }
+    if (all == 0) {
+        return 0;
+    }
+    for (size_t step = 0; step < json_array_size(steps); step++) {
+        if (counted(m->status, before, "flush", step + 1) * 100 >= all * 99) {
+            return (uint64_t)json_integer_value(json_array_get(steps, step));
+        }
+    }
+    return vxc_status_number(json_object_get(m->status, "log"), "flush_us_max");
+}
+
+/* ---- bounds ---- */
+
+/* Caches are meant to be full, and say nothing about what is left. */
+static bool is_cache(const char *name)
+{
+    return strcmp(name, "clean_rows") == 0 || strcmp(name, "lmdb_buffers") == 0 ||
+           strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
+}
+
+const char *vxc_top_fullest(const struct vxc_status_poll_row *m, unsigned *percent)
+{
+    const char *fullest = NULL, *name;
+    double most = -1;
+    json_t *bound;
+
+    json_object_foreach(json_object_get(m->status, "bounds"), name, bound)
+    {
+        const uint64_t limit = vxc_status_number(bound, "limit");
+        const double part =
+            limit == 0 ? 0 : (double)vxc_status_number(bound, "used") / (double)limit;
+        if (!is_cache(name) && part > most) {
+            most = part;
+            fullest = name;
+        }
+    }
+    *percent = most < 0 ? 0 : (unsigned)(most * 100);
+    return fullest;
+}

@@ -1,0 +1,127 @@
+/* export: a map, a set, a multimap, the counters or a whole namespace as JSON lines
+ * (entry_line.h), from the cluster or from a snapshot. */
+#include "tools/vxc/data/namespace.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/transfer/source.h"
+#include "tools/vxc/transfer/transfer.h"
+#include "tools/vxc/typed/show.h"
+
+#include "client/payload/payload.h"
+
+struct exporter {
+    struct vxc_cli *cli;
+    struct vxc_source source;
+    struct vxc_typed typed;
+    enum vxc_entry_of of;
+    bool of_namespace;
+    struct vxc_slice name; /* of the map, set or multimap */
+    uint64_t left;         /* lines, by --limit */
+    struct vxc_buffer line;
+};
+
+static int print_line(struct exporter *e, int code)
+{
+    if (code != VXC_OK) {
+        return vxc_cli_fail_code(e->cli, code, "");
+    }
+    vxc_out_plain(&e->cli->out, vxc_buffer_slice(&e->line));
+    vxc_buffer_clear(&e->line);
+    /* The caller of every command reports a failed write. */
+    return --e->left == 0 || ferror(e->cli->out.file) ? VXC_SOURCE_STOP : 0;
+}
+
+static int on_entry(void *data, const struct vxc_source_row *row)
+{
+    struct exporter *e = data;
+    const struct vxc_entry entry = {.of = e->of,
+                                    .in_namespace = e->of_namespace,
+                                    .name = e->name,
+                                    .key = row->key,
+                                    .value = row->value,
+                                    .ttl_ms = row->ttl_ms,
+                                    .number = row->number,
+                                    .put_decoded = e->typed.encodes ? vxc_show_members : NULL};
+
+    return print_line(e, vxc_entry_line_write(&e->line, &entry));
+}
+
+static int on_object(void *data, const struct vxc_source_row *row)
+{
+    struct exporter *e = data;
+    int rv;
+
+    if (vxc_transfer_skips(e->of, row->key)) {
+        vxc_cli_say(e->cli, "skipping " VXC_VERTX_HA_MAP ", which describes running Vert.x nodes");
+        return 0;
+    }
+    e->name = row->key;
+    rv = print_line(e, vxc_entry_line_write_object(&e->line, e->of, e->name));
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
+}
+
+static int export_namespace(struct exporter *e)
+{
+    int rv = 0;
+
+    for (int of = 0; rv == 0 && of < VXC_ENTRY_OF_NAMESPACE; of++) {
+        e->of = (enum vxc_entry_of)of;
+        rv = vxc_source_list(&e->source, e->of, e,
+                             e->of == VXC_ENTRY_OF_COUNTERS ? on_entry : on_object);
+    }
+    if (rv == 0 && !ferror(e->cli->out.file)) {
+        vxc_out_plain(&e->cli->out, vxc_slice_of_string(VXC_ENTRY_LINE_END "\n"));
+    }
+    return rv;
+}
+
+static int export_object(struct exporter *e)
+{
+    const int rv = vxc_source_require(&e->source, e->of, e->name);
+
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
+}
+
+/* The argument selects the namespace. One that does not exist is not created. */
+static int enter_namespace(struct vxc_cli *cli)
+{
+    bool nowhere = false;
+    int rv = vxc_namespace_take_argument(cli);
+
+    if (rv == 0 && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)) {
+        rv = vxc_namespace_look(cli, &nowhere);
+    }
+    return nowhere ? VXC_EXIT_FALSE : rv;
+}
+
+int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
+{
+    struct exporter e = {.cli = cli, .of = of, .of_namespace = of == VXC_ENTRY_OF_NAMESPACE};
+    struct vxc_bytes name = {0};
+    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
+
+    rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* it makes no lookup */
+    if (rv == 0 && e.of_namespace) {
+        rv = enter_namespace(cli);
+    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+        rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false, &name);
+    }
+    if (rv != 0 || e.left == 0) {
+        return rv;
+    }
+    vxc_terminal_expect_json();
+    e.name = vxc_slice_of(name);
+    rv = vxc_source_open(cli, &e.source);
+    if (rv == 0) {
+        rv = e.of_namespace                ? export_namespace(&e)
+             : of == VXC_ENTRY_OF_COUNTERS ? vxc_source_list(&e.source, of, &e, on_entry)
+                                           : export_object(&e);
+    }
+    vxc_source_close(&e.source);
+    vxc_buffer_free(&e.line);
+    return rv;
+}
+
+int vxc_run_map_export(struct vxc_cli *cli)
+{
+    return vxc_run_export(cli, VXC_ENTRY_OF_MAP);
+}

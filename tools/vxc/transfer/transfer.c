@@ -1,0 +1,600 @@
+/* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines
+ * (entry_line.h).
+ *
+ * A restore validates its input (import/input.h), checks that the cluster will accept it
+ * (import/check.h), removes what --replace names, and only then writes.
+ *
+ * Hundreds of writes are under way within one session, so that each takes effect once, however
+ * often the server restarts meanwhile. Where a later line may undo an earlier one, two of the same
+ * key are never under way together: the later one wins. A key goes to the file of --acked when its
+ * put is acknowledged: the text as it stands, or "base64:…" when it was given as key64, holds a
+ * line break, or begins with "base64:" itself. What was acknowledged between two waits for the
+ * server is written by one write(2).
+ */
+#include "base/check.h"
+#include "base/error.h"
+#include "base/limits.h"
+#include "base/system/clock.h"
+#include "client/payload/payload.h"
+
+#include "tools/vxc/data/namespace.h"
+#include "tools/vxc/import/check.h"
+#include "tools/vxc/import/input.h"
+#include "tools/vxc/text/progress.h"
+#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/text/text.h"
+#include "tools/vxc/transfer/transfer.h"
+#include "tools/vxc/typed/typed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define uthash_fatal(message) vxc_fatal("import: %s", message)
+#include <uthash.h>
+
+#define PIPELINE_DEFAULT   512u
+#define PIPELINE_MAX       4000u           /* below the client's own bound */
+#define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* or one larger entry */
+#define PROGRESS_MS        100u
+
+/* ---- one entry under way ---- */
+
+struct import;
+
+struct entry {
+    struct import *import;
+    uint64_t line;
+    size_t size;             /* counted against INFLIGHT_BYTES_MAX */
+    struct vxc_buffer acked; /* its line of the acked file */
+    UT_hash_handle hh;       /* by key */
+    int64_t number;          /* that a counter is to have */
+    bool is_ordered;
+    bool is_object;
+    size_t key_size;
+    uint8_t key[]; /* see identify() */
+};
+
+struct import {
+    struct vxc_cli *cli;
+    struct vxc_import_input input;
+    struct vxc_import_size size_at_most; /* of the validated lines */
+    struct vxc_typed typed;
+    struct vxc_buffer suspects; /* import/check.h */
+    uint64_t pipeline;
+    int acked_fd; /* -1 = none */
+    struct vxc_buffer acked;
+    struct entry *under_way; /* hash by key */
+    size_t bytes_under_way;
+    uint64_t done;
+    uint64_t progress_ms; /* last acknowledgement, or the begin */
+    uint64_t began_ms;
+    uint64_t shown_ms;
+    struct vxc_bar bar;
+    struct vxc_buffer identity; /* of the line that is submitted next */
+    bool has_removed;           /* existing data may be gone */
+    bool has_written;           /* a write has taken effect, or its outcome is unknown */
+    bool is_writing;            /* the removal is complete */
+    int status;                 /* of the first failure */
+};
+
+/* ---- lines ---- */
+
+/* Does it matter which of two lines of a key comes first? Adding to sets and multimaps never undoes
+ * what was added before. */
+static bool is_ordered(const struct vxc_entry_line *p)
+{
+    return !p->is_object && (p->of == VXC_ENTRY_OF_MAP || p->of == VXC_ENTRY_OF_COUNTERS);
+}
+
+enum { IDENTITY_HEAD_SIZE = 4 };
+
+/* What two lines share if they write the same thing: u32 size of the map's name plus one (0 for a
+ * counter), that name, and the key. */
+static int identify(struct import *import, const struct vxc_entry_line *p)
+{
+    struct vxc_buffer *out = &import->identity;
+    int rv;
+
+    vxc_buffer_clear(out);
+    rv = vxc_buffer_put_u32(out, p->of == VXC_ENTRY_OF_COUNTERS ? 0 : (uint32_t)p->name.size + 1);
+    rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->name.data, p->name.size);
+    rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->key.data, p->key.size);
+    return rv != VXC_OK ? vxc_cli_fail_code(import->cli, rv, "") : 0;
+}
+
+static struct vxc_bytes counter_name(const struct entry *entry)
+{
+    return vxc_bytes(entry->key + IDENTITY_HEAD_SIZE, entry->key_size - IDENTITY_HEAD_SIZE);
+}
+
+/* ---- acknowledgements ---- */
+
+static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *out)
+{
+    const struct vxc_slice key = vxc_slice_of(p->key);
+    static const char prefix[] = "base64:";
+    const size_t size = sizeof prefix - 1;
+    const bool plain = !p->key64 && (key.size == 0 || memchr(key.data, '\n', key.size) == NULL) &&
+                       !(key.size >= size && memcmp(key.data, prefix, size) == 0);
+    int rv;
+
+    if (plain) {
+        rv = vxc_buffer_append(out, key.data, key.size);
+    } else {
+        rv = vxc_buffer_append(out, prefix, size);
+        rv = rv != VXC_OK ? rv : vxc_base64_encode(out, key);
+    }
+    return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '\n');
+}
+
+/* Whether a write with this result is known to have had no effect. */
+static bool is_rejection(int code)
+{
+    return code == VXC_EDENIED || code == VXC_ELIMIT || code == VXC_ENOSPC;
+}
+
+static void on_put(void *data, const struct vxc_reply *reply)
+{
+    struct entry *entry = data;
+    struct import *import = entry->import;
+
+    if (entry->is_ordered) {
+        HASH_DEL(import->under_way, entry);
+    }
+    import->bytes_under_way -= entry->size;
+    import->progress_ms = vxc_clock_now_ms();
+    import->has_written = import->has_written || !is_rejection(reply->code);
+    if (reply->code == VXC_OK) {
+        import->done += !entry->is_object;
+        if (import->acked_fd >= 0 &&
+            vxc_buffer_append(&import->acked, entry->acked.data, entry->acked.size) != VXC_OK) {
+            vxc_fatal("out of memory while recording acknowledged keys");
+        }
+    } else if (import->status == 0 && reply->code != VXC_ECANCELED) {
+        import->status = vxc_cli_exit_of(import->cli, reply->code);
+        (void)vxc_cli_fail(import->cli, import->status, "line %" PRIu64 ": %s", entry->line,
+                           reply->message);
+    }
+    vxc_buffer_free(&entry->acked);
+    free(entry);
+}
+
+/* One write for all that came together; a file that cannot be written ends the import. */
+static void write_acked(struct import *import)
+{
+    size_t at = 0;
+
+    while (at < import->acked.size) {
+        const ssize_t n = write(import->acked_fd, import->acked.data + at, import->acked.size - at);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            if (import->status == 0) {
+                import->status =
+                    vxc_cli_fail(import->cli, VXC_EXIT_REFUSED, "%s: %s",
+                                 import->cli->value[VXC_OPTION_ACKED], strerror(errno));
+            }
+            break;
+        }
+        at += (size_t)n;
+    }
+    vxc_buffer_clear(&import->acked);
+}
+
+static bool is_under_way(struct import *import)
+{
+    struct entry *found;
+    vxc_check(import->identity.data != NULL); /* as identify() made sure */
+    HASH_FIND(hh, import->under_way, import->identity.data, import->identity.size, found);
+    return found != NULL;
+}
+
+/* ---- counters ----
+ *
+ * A counter can only be set where its value is known: it is taken to be new, else asked for, until
+ * nobody else has changed it in between. */
+
+static void on_counter(void *data, const struct vxc_reply *reply);
+
+static int set_counter(struct entry *entry, int64_t expected)
+{
+    struct vxc_request cas = vxc_request(VXC_CALL_COUNTER_COMPARE_AND_SET);
+
+    cas.name = counter_name(entry);
+    cas.expected_number = expected;
+    cas.number = entry->number;
+    cas.timeout_ms = -1;
+    return vxc_client_submit(entry->import->cli->client, &cas, entry, on_counter);
+}
+
+/* What could not be sent ends like what was refused. */
+static void give_up(struct entry *entry, int code)
+{
+    const struct vxc_reply reply = {.code = code,
+                                    .message = vxc_client_message(entry->import->cli->client)};
+    on_put(entry, &reply);
+}
+
+static void on_counter_value(void *data, const struct vxc_reply *reply)
+{
+    int code;
+
+    if (reply->code != VXC_OK) {
+        on_put(data, reply);
+        return;
+    }
+    code = set_counter(data, reply->number);
+    if (code != VXC_OK) {
+        give_up(data, code);
+    }
+}
+
+static void on_counter(void *data, const struct vxc_reply *reply)
+{
+    struct entry *entry = data;
+    struct vxc_request get = vxc_request(VXC_CALL_COUNTER_GET);
+    int code;
+
+    if (reply->code != VXC_OK || reply->found) {
+        on_put(entry, reply);
+        return;
+    }
+    get.name = counter_name(entry);
+    get.timeout_ms = -1;
+    code = vxc_client_submit(entry->import->cli->client, &get, entry, on_counter_value);
+    if (code != VXC_OK) {
+        give_up(entry, code);
+    }
+}
+
+/* ---- writes ---- */
+
+static int submit_write(struct import *import, const struct vxc_entry_line *p, struct entry *entry)
+{
+    struct vxc_request write = vxc_import_request_of(&import->input, p);
+
+    write.timeout_ms =
+        -1; /* the import as a whole gives up when nothing is acknowledged any more */
+    return vxc_client_submit(import->cli->client, &write, entry,
+                             p->of == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
+}
+
+static int submit(struct import *import, const struct vxc_entry_line *p)
+{
+    struct entry *entry = calloc(1, sizeof *entry + import->identity.size);
+    int rv;
+
+    if (entry == NULL || (import->acked_fd >= 0 && make_acked_line(p, &entry->acked) != VXC_OK)) {
+        free(entry);
+        return vxc_cli_fail_code(import->cli, VXC_ENOMEM, "");
+    }
+    entry->import = import;
+    entry->line = import->input.lines.number;
+    entry->size = import->identity.size + p->value.size;
+    entry->is_ordered = is_ordered(p);
+    entry->is_object = p->is_object;
+    entry->key_size = import->identity.size;
+    memcpy(entry->key, import->identity.data, import->identity.size);
+    entry->number = p->number;
+    rv = submit_write(import, p, entry);
+    if (rv != VXC_OK) {
+        vxc_buffer_free(&entry->acked);
+        free(entry);
+        return vxc_cli_fail(import->cli, vxc_cli_exit_of(import->cli, rv), "line %" PRIu64 ": %s",
+                            import->input.lines.number, vxc_client_message(import->cli->client));
+    }
+    if (entry->is_ordered) {
+        HASH_ADD_KEYPTR(hh, import->under_way, entry->key, entry->key_size, entry);
+    }
+    import->bytes_under_way += entry->size;
+    return 0;
+}
+
+/* ---- progress ---- */
+
+static void show_progress(struct import *import)
+{
+    const uint64_t now = vxc_clock_now_ms();
+    const uint64_t took_ms = now - import->began_ms;
+    const double rate = took_ms == 0 ? 0 : (double)import->done * 1000 / (double)took_ms;
+    char text[96];
+
+    if (!import->bar.shown || now - import->shown_ms < PROGRESS_MS) {
+        return;
+    }
+    import->shown_ms = now;
+    (void)snprintf(text, sizeof text, "  %" PRIu64 " entries  %.0f/s", import->done, rate);
+    if (import->input.size == 0) {
+        vxc_terminal_draw(text + 2);
+    } else {
+        vxc_bar_draw(&import->bar, "importing",
+                     (double)import->input.lines.bytes_read / (double)import->input.size, text);
+    }
+}
+
+/* ---- the import ---- */
+
+/* Submits what may go; *wants_input when more lines would be welcome. */
+static void submit_lines(struct import *import, struct vxc_entry_line *held, bool *wants_input)
+{
+    *wants_input = false;
+    while (import->status == 0 && vxc_client_pending(import->cli->client) < import->pipeline &&
+           import->bytes_under_way < INFLIGHT_BYTES_MAX) {
+        if (held->object == NULL) {
+            import->status = vxc_import_input_next(&import->input, held);
+            if (import->status != 0 || held->object == NULL) {
+                *wants_input = import->status == 0 && !import->input.lines.at_end;
+                return;
+            }
+            import->status = identify(import, held);
+            if (import->status == 0 && import->input.is_stream &&
+                vxc_import_note_suspect(&import->suspects, &import->input, held)) {
+                /* An earlier write may fail during the check. */
+                const int rv = vxc_import_check_suspects(&import->suspects, &import->input);
+
+                import->status = import->status != 0 ? import->status : rv;
+            }
+        }
+        if (import->status == 0 && is_ordered(held) && is_under_way(import)) {
+            return; /* the later line of a key waits for the earlier one */
+        }
+        if (import->status == 0 && held->of != VXC_ENTRY_OF_NAMESPACE) {
+            import->status = submit(import, held);
+        }
+        vxc_entry_line_free(held);
+    }
+}
+
+static bool has_stalled(struct import *import)
+{
+    return vxc_client_pending(import->cli->client) > 0 &&
+           vxc_clock_now_ms() - import->progress_ms > import->cli->timeout_ms;
+}
+
+static void run_import(struct import *import)
+{
+    struct vxc_entry_line held = {0};
+    struct vxc_client *client = import->cli->client;
+
+    for (;;) {
+        bool wants_input;
+        const bool idle = vxc_client_pending(client) == 0;
+        submit_lines(import, &held, &wants_input);
+        if (idle) {
+            import->progress_ms = vxc_clock_now_ms(); /* waiting for input is no stall */
+        }
+        if (vxc_client_pending(client) == 0 && !wants_input &&
+            (held.object == NULL || import->status != 0)) {
+            break;
+        }
+        if (vxc_cli_poll(import->cli, wants_input ? import->input.lines.fd : -1, PROGRESS_MS) &&
+            import->status == 0) {
+            import->status = vxc_import_input_read(&import->input);
+        }
+        write_acked(import);
+        if (import->status == 0) { /* the writes in flight are awaited, for an exact count */
+            import->status = vxc_import_check_signal(&import->input);
+        }
+        show_progress(import);
+        if (has_stalled(import)) {
+            import->status = vxc_cli_fail(
+                import->cli, VXC_EXIT_TIMEOUT,
+                "no write was acknowledged for %" PRIu64
+                " ms (%s); the outcome of the last %zu entries is unknown",
+                import->cli->timeout_ms, vxc_client_message(client), vxc_client_pending(client));
+            import->has_written = true;
+            break;
+        }
+    }
+    vxc_entry_line_free(&held);
+    vxc_terminal_undraw();
+}
+
+static int open_acked(struct import *import)
+{
+    const char *path = import->cli->value[VXC_OPTION_ACKED];
+
+    import->acked_fd = -1;
+    if (path != NULL) {
+        import->acked_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+        if (import->acked_fd < 0) {
+            return vxc_cli_fail(import->cli, VXC_EXIT_USAGE, "%s: %s", path, strerror(errno));
+        }
+    }
+    return 0;
+}
+
+static void show_summary(struct import *import)
+{
+    static const char *const columns[] = {"imported", "seconds", NULL};
+    const double seconds = (double)(vxc_clock_now_ms() - import->began_ms) / 1000;
+    char text[32];
+
+    if (import->cli->out.mode == VXC_OUT_JSON || import->cli->out.mode == VXC_OUT_JSONL) {
+        (void)snprintf(text, sizeof text, "%.3f", seconds);
+        vxc_out_begin_single(&import->cli->out, columns);
+        vxc_out_u64(&import->cli->out, import->done);
+        vxc_out_json(&import->cli->out, vxc_slice_of_string(text));
+        vxc_out_end_row(&import->cli->out);
+        vxc_out_end(&import->cli->out);
+    } else {
+        vxc_cli_say(import->cli, "%" PRIu64 " entries imported in %.1f s", import->done, seconds);
+    }
+}
+
+static uint32_t import_lease(const struct vxc_cli *cli)
+{
+    /* Longer than a restart that the import is to survive. */
+    const uint64_t lease_ms = 2 * cli->timeout_ms + VXC_SESSION_TIMEOUT_MS_DEFAULT;
+    return lease_ms < VXC_SESSION_TIMEOUT_MS_MAX ? (uint32_t)lease_ms : VXC_SESSION_TIMEOUT_MS_MAX;
+}
+
+/* Partly imported data is reported even with --quiet. */
+static void say_incomplete(const struct import *import)
+{
+    struct vxc_buffer command = {0};
+
+    if (!import->has_removed && !import->has_written) {
+        vxc_cli_say(import->cli, "nothing was changed");
+        return;
+    }
+    if (!import->is_writing) {
+        vxc_cli_warn("some or all of the previous data may have been removed, and no entry was "
+                     "written; it is safe to run the import again");
+    } else {
+        vxc_cli_warn(
+            "the import stopped after %" PRIu64 " entries%s; it is safe to run the import again",
+            import->done, import->has_removed ? ", and the previous data was removed" : "");
+    }
+    if (vxc_start_put_own_command(&command, import->cli, NULL) == VXC_OK) {
+        (void)fprintf(stderr, "vxc: to complete it, fix the cause and %s: %s\n",
+                      import->input.is_file ? "run" : "supply the same input to",
+                      (const char *)command.data);
+    }
+    vxc_buffer_free(&command);
+}
+
+static int measure_line(void *data, const struct vxc_entry_line *line)
+{
+    struct import *import = data;
+
+    vxc_import_size_add(&import->size_at_most, &import->input, line);
+    (void)vxc_import_note_suspect(&import->suspects, &import->input, line);
+    return 0;
+}
+
+static int check_and_write(struct import *import)
+{
+    struct vxc_import_input *input = &import->input;
+    int rv = 0;
+
+    if (!input->is_stream) {
+        rv = vxc_import_check_permission(input);
+        rv = rv != 0 ? rv : vxc_import_check_suspects(&import->suspects, &import->input);
+        rv = rv != 0 ? rv : vxc_import_check_capacity(input, import->size_at_most);
+    }
+    rv = rv != 0 ? rv : vxc_import_input_rewind(input);
+    rv = rv != 0 ? rv : vxc_transfer_remove_existing(input, &import->has_removed);
+    if (rv == 0 && import->has_removed) {
+        rv = vxc_import_await_space(input, import->size_at_most);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    import->is_writing = true;
+    import->progress_ms = vxc_clock_now_ms();
+    vxc_bar_init(&import->bar, import->cli);
+    run_import(import);
+    return import->status != 0 ? import->status : vxc_import_input_check_end(input);
+}
+
+static int validate(struct import *import)
+{
+    return vxc_import_input_validate(&import->input, import, measure_line);
+}
+
+/* During the step, a signal is reported through the input. Outside it, where vxc may wait for an
+ * unreachable cluster, a signal has its usual effect. */
+static int catching_signals(struct import *import, int (*step)(struct import *import))
+{
+    sigset_t mask;
+    int rv;
+
+    (void)sigprocmask(SIG_BLOCK, NULL, &mask);
+    rv = vxc_cli_signals(import->cli, 0, &import->input.signal_fd);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = step(import);
+    if (rv != 0) {
+        say_incomplete(import);
+        vxc_import_input_say_remedy(&import->input);
+    }
+    (void)close(import->input.signal_fd);
+    (void)sigprocmask(SIG_SETMASK, &mask, NULL);
+    return rv;
+}
+
+/* Lines without a type get the one that the existing entries share. */
+static int sample_types(struct import *import)
+{
+    const struct vxc_import_input *input = &import->input;
+
+    if (import->typed.encodes && input->of != VXC_ENTRY_OF_NAMESPACE) {
+        const struct vxc_request write =
+            vxc_import_request_of(input, &(struct vxc_entry_line){.of = input->of});
+
+        (void)vxc_typed_sample(&import->typed, &write, NULL, 0);
+    }
+    return import->typed.status;
+}
+
+static int import_all(struct import *import)
+{
+    int rv = sample_types(import);
+
+    import->began_ms = vxc_clock_now_ms();
+    rv = rv != 0 ? rv : catching_signals(import, validate);
+    rv = rv != 0 ? rv : vxc_cli_session(import->cli, import_lease(import->cli));
+    if (rv != 0) {
+        return rv;
+    }
+    rv = catching_signals(import, check_and_write);
+    if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHED) {
+        (void)vxc_client_session_close(import->cli->client); /* otherwise it expires */
+    }
+    if (rv == 0) {
+        show_summary(import);
+    }
+    return rv;
+}
+
+int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
+{
+    struct import import = {.cli = cli,
+                            .input = {.cli = cli, .of = of, .path = cli->argv[cli->argc - 1]},
+                            .acked_fd = -1};
+    int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
+                           &import.pipeline);
+
+    import.input.typed = &import.typed;
+    rv = rv != 0 ? rv : vxc_typed_init(&import.typed, cli, of != VXC_ENTRY_OF_SET, true);
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_REPLACE)) {
+        rv = vxc_cli_confirm(cli);
+    }
+    if (rv == 0 && of == VXC_ENTRY_OF_NAMESPACE) {
+        rv = vxc_namespace_take_argument(cli);
+    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+        rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                           &import.input.name);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_import_input_open(&import.input);
+    rv = rv != 0 ? rv : open_acked(&import);
+    rv = rv != 0 ? rv : import_all(&import);
+    vxc_client_free(cli->client); /* ends what is under way, while it can still be told */
+    cli->client = NULL;
+    write_acked(&import);
+    if (import.acked_fd >= 0 && close(import.acked_fd) != 0 && rv == 0) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", cli->value[VXC_OPTION_ACKED],
+                          strerror(errno));
+    }
+    vxc_buffer_free(&import.acked);
+    vxc_buffer_free(&import.identity);
+    vxc_import_free_suspects(&import.suspects);
+    vxc_typed_deinit(&import.typed);
+    vxc_import_input_close(&import.input);
+    return rv;
+}
+
+int vxc_run_map_import(struct vxc_cli *cli)
+{
+    return vxc_run_import(cli, VXC_ENTRY_OF_MAP);
+}

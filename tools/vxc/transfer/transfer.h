@@ -1,0 +1,44 @@
+/* Entries of maps, sets, multimaps, counters and namespaces, in and out as JSON lines
+ * (entry_line.h). */
+#ifndef VXC_TOOLS_VXC_TRANSFER_TRANSFER_H
+#define VXC_TOOLS_VXC_TRANSFER_TRANSFER_H
+
+#include "tools/vxc/cli.h"
+#include "tools/vxc/text/entry_line.h"
+
+#define VXC_IMPORT_PIPELINE_HELP "number of writes in flight, up to 4000; default 512"
+#define VXC_IMPORT_DETAILS                                                                         \
+    "With --replace, and for a namespace, input that is invalid or does not fit changes nothing. " \
+    "With --type, keys and values may be any JSON, and key_type and value_type name their types. " \
+    "An import is not atomic. If it stops, it prints the command that completes it."
+
+struct vxc_import_input;
+
+/* The arguments are the name, but for counters, and the file. */
+int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of);
+
+/* The argument is the name, but for counters. */
+int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of);
+
+/* ---- replace.c ---- */
+
+/* Vert.x records its running nodes in this map. Entries from the past would make it fail over the
+ * verticles of nodes that have long been replaced. */
+#define VXC_VERTX_HA_MAP "__vertx.haInfo"
+
+/* True for an object that the export and the replacement of a namespace leave out. */
+bool vxc_transfer_skips(enum vxc_entry_of of, struct vxc_slice name);
+/* Whether the import removes the existing data of an object that it writes to. */
+bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_of of,
+                           struct vxc_slice name);
+
+/* The following return 0, or an exit status after a message. Without --replace they do nothing. */
+
+typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_of of, struct vxc_slice name);
+/* Calls back for the object that the import clears, or for each one that it destroys. */
+int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
+                               vxc_replaced_cb on_object);
+/* Clears or destroys them. Sets *has_changed if any of them may be gone, also after a failure. */
+int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed);
+
+#endif

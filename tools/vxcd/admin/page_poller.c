@@ -1,0 +1,335 @@
+#include "page_poller.h"
+
+#include "base/system/clock.h"
+#include "base/system/thread.h"
+#include "credentials.h"
+#include "page_records.h"
+#include "page_stats.h"
+#include "page_text.h"
+#include "tools/inspect/status_poll.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* The thread holds the lock except while it waits for I/O. The `data` of each row of the poller is
+ * a JSON object with the member's lists. */
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t polled;
+    pthread_t thread;
+    bool has_thread; /* that must be joined */
+    bool is_running, must_stop;
+    int wake; /* eventfd; -1 = none */
+    char tls[PATH_MAX];
+    json_t *members; /* of the last viewer, until the thread has polled them */
+    uint64_t own_id;
+    uint64_t viewed_ms;
+    char token[CREDENTIALS_SIZE]; /* "" = none */
+    uint64_t token_ms;            /* when a viewer last presented it */
+    bool is_token_new;
+    int token_fd; /* a file in memory, because a client reads its token from a file; -1 = none */
+    struct vxc_status_poll *poller; /* exists while the thread runs */
+} others = {.lock = PTHREAD_MUTEX_INITIALIZER,
+            .polled = PTHREAD_COND_INITIALIZER,
+            .wake = -1,
+            .token_fd = -1};
+
+static struct vxc_status_poll_row *find_row(const json_t *member)
+{
+    for (size_t i = 0; others.poller != NULL && i < others.poller->count; i++) {
+        if (others.poller->rows[i].id == vxc_status_number(member, "id")) {
+            return &others.poller->rows[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- on the thread ---- */
+
+static int configure(struct vxc_client *client)
+{
+    const int rv = vxc_client_use_tls(client, others.tls, getenv("VERTX_CLUSTER_TLS_NAME"));
+    char path[32];
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", others.token_fd);
+    return rv != 0 || others.token_fd < 0 ? rv : vxc_client_use_token(client, path);
+}
+
+/* Closes all connections, so that new ones authenticate with the current token. */
+static void apply_token(void)
+{
+    vxc_status_poll_free(others.poller);
+    if (others.token_fd >= 0) {
+        (void)close(others.token_fd);
+    }
+    others.token_fd = others.token[0] != '\0' ? memfd_create("token", MFD_CLOEXEC) : -1;
+    if (others.token_fd >= 0) { /* after a failure, the rows report that access is denied */
+        (void)!write(others.token_fd, others.token, strlen(others.token));
+    }
+    others.is_token_new = false;
+}
+
+static void on_sessions(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
+{
+    (void)json_object_del(row->data, "sessions");
+    if (reply->code == 0) {
+        page_put(row->data, "sessions", page_sessions(reply));
+    } else if (reply->code == VXC_EDENIED) {
+        page_put(row->data, "sessions", json_null());
+    }
+}
+
+static void on_clients_by_requests(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
+{
+    page_set_clients(row->data, reply);
+}
+
+static void on_clients_by_bytes(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
+{
+    page_merge_clients(row->data, reply);
+}
+
+/* The lists precede the status, so a viewer that waits for the status gets them too. A list that
+ * was refused is not requested again on that connection, because each denial is audited. */
+static void poll_member(struct vxc_status_poll_row *row, bool is_primary)
+{
+    struct vxc_status_poll *poller = others.poller;
+
+    if (row->data == NULL || row->status == NULL) {
+        json_decref(row->data);
+        row->data = json_object();
+    }
+    if (!is_primary) {
+        (void)json_object_del(row->data, "sessions");
+    } else if (!json_is_null(json_object_get(row->data, "sessions"))) {
+        (void)vxc_status_poll_submit(poller, row, page_sessions_request(), on_sessions);
+    }
+    if (!page_clients_are_refused(row->data)) {
+        (void)vxc_status_poll_submit(poller, row, page_clients_request(false),
+                                     on_clients_by_requests);
+        (void)vxc_status_poll_submit(poller, row, page_clients_request(true), on_clients_by_bytes);
+    }
+    (void)vxc_status_poll_request(poller, row); /* the row records a failure */
+}
+
+static bool is_listed(const struct vxc_status_poll_row *row)
+{
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(others.members, i, member)
+    {
+        if (vxc_status_number(member, "id") == row->id) {
+            return strcmp(page_string(member, "address"), row->address) == 0;
+        }
+    }
+    return false;
+}
+
+static void poll_members(void)
+{
+    struct vxc_status_poll *poller = others.poller;
+    const json_t *member;
+    size_t i;
+
+    for (i = poller->count; i > 0; i--) {
+        if (!is_listed(&poller->rows[i - 1])) {
+            vxc_status_poll_remove(poller, i - 1);
+        }
+    }
+    json_array_foreach(others.members, i, member)
+    {
+        const uint64_t id = vxc_status_number(member, "id");
+        struct vxc_status_poll_row *row = find_row(member);
+
+        if (row == NULL && id != others.own_id) {
+            row = vxc_status_poll_add(poller, id, page_string(member, "address"));
+        }
+        if (row != NULL && others.viewed_ms >= row->requested_ms + PAGE_OTHERS_PACE_MS) {
+            poll_member(row, strcmp(page_string(member, "role"), "primary") == 0);
+        }
+    }
+    json_decref(others.members);
+    others.members = NULL;
+}
+
+static void wait_for_io(void)
+{
+    struct pollfd fds[VXC_STATUS_POLL_MAX + 1] = {{.fd = others.wake, .events = POLLIN}};
+    int64_t timeout_ms = PAGE_OTHERS_IDLE_MS;
+    const nfds_t count = vxc_status_poll_fds(others.poller, fds + 1, &timeout_ms);
+    uint64_t wakes;
+
+    (void)pthread_mutex_unlock(&others.lock);
+    if (poll(fds, count + 1, (int)timeout_ms) > 0 && fds[0].revents != 0) {
+        (void)!read(others.wake, &wakes, sizeof wakes); /* cannot fail: it is readable */
+    }
+    (void)pthread_mutex_lock(&others.lock);
+}
+
+static void free_lists(void *lists)
+{
+    json_decref(lists);
+}
+
+static void *run(void *unused)
+{
+    struct vxc_status_poll poller = {.endpoints = "",
+                                     .client_name = "vxc status", /* admitted above the limit */
+                                     .timeout_ms = PAGE_OTHERS_TIMEOUT_MS,
+                                     .is_continuous = true,
+                                     .free_data = free_lists,
+                                     .configure = configure};
+
+    (void)pthread_mutex_lock(&others.lock);
+    others.poller = &poller;
+    while (!others.must_stop && vxc_clock_now_ms() - others.viewed_ms < PAGE_OTHERS_IDLE_MS) {
+        if (others.is_token_new) {
+            apply_token();
+        }
+        if (others.members != NULL) {
+            poll_members();
+        }
+        vxc_status_poll_dispatch(&poller);
+        (void)pthread_cond_broadcast(&others.polled);
+        wait_for_io();
+    }
+    explicit_bzero(others.token, sizeof others.token);
+    apply_token();
+    others.poller = NULL;
+    others.is_running = false;
+    (void)pthread_mutex_unlock(&others.lock);
+    return unused;
+}
+
+/* ---- on the viewer's thread, with the lock ---- */
+
+static void wake(void)
+{
+    const uint64_t one = 1;
+
+    (void)!write(others.wake, &one, sizeof one); /* fails only if a wakeup is pending */
+}
+
+/* A token stays in use while a viewer presents it, so that several viewers cause no reconnects. */
+static void offer_token(const char *token)
+{
+    const bool is_vacant =
+        others.token[0] == '\0' || others.viewed_ms - others.token_ms >= PAGE_OTHERS_IDLE_MS;
+
+    if (is_vacant && strcmp(others.token, token) != 0) {
+        explicit_bzero(others.token, sizeof others.token);
+        (void)snprintf(others.token, sizeof others.token, "%s", token);
+        others.is_token_new = true;
+    }
+    if (strcmp(others.token, token) == 0) {
+        others.token_ms = others.viewed_ms;
+    }
+}
+
+/* After a failure, the next viewer retries. */
+static void start_thread(void)
+{
+    if (others.has_thread) {
+        (void)pthread_join(others.thread, NULL); /* it no longer takes the lock */
+    }
+    others.has_thread = others.is_running = vxc_thread_create(&others.thread, run, NULL) == 0;
+}
+
+/* Members whose last request failed are not awaited. */
+static bool expects_response(void)
+{
+    for (size_t i = 0; others.poller != NULL && i < others.poller->count; i++) {
+        const struct vxc_status_poll_row *row = &others.poller->rows[i];
+
+        if (row->err.code == 0 && row->sampled_ms != row->requested_ms) {
+            return true;
+        }
+    }
+    return others.members != NULL;
+}
+
+static void add_member(json_t *member, const struct page_viewer *viewer, struct vxc_status *status,
+                       struct vxc_observation *node)
+{
+    const struct vxc_status_poll_row *row = find_row(member);
+    const uint64_t age_ms = row != NULL ? vxc_clock_now_ms() - row->sampled_ms : 0;
+
+    if (row == NULL || row->status == NULL || age_ms >= PAGE_OTHERS_FRESH_MS) {
+        page_put(member, "why",
+                 page_line(row != NULL && row->err.code != 0 ? row->err.text : "no response yet"));
+        return;
+    }
+    *status = *row->parsed;
+    node->status = status;
+    node->age_ms = age_ms;
+    json_t *figures = page_figures(row->status, status), *lists = json_deep_copy(row->data);
+
+    /* Copies, because the thread changes reference counts and lists after the lock is released. */
+    page_put(member, "figures", json_deep_copy(figures));
+    json_decref(figures);
+    /* A viewer without access must not benefit from another viewer's token. */
+    if (json_is_null(json_object_get(lists, "sessions")) ||
+        (!viewer->may_read_data && others.token_fd >= 0)) {
+        (void)json_object_del(lists, "sessions");
+    }
+    (void)json_object_update(member, lists);
+    json_decref(lists);
+}
+
+void page_others_add(json_t *members, uint64_t own, const struct page_viewer *viewer,
+                     struct vxc_status *statuses, struct vxc_observation *nodes)
+{
+    json_t *member;
+    size_t i;
+
+    if (json_array_size(members) < 2) {
+        return;
+    }
+    (void)pthread_mutex_lock(&others.lock);
+    json_decref(others.members);
+    others.members = json_deep_copy(members);
+    others.own_id = own;
+    others.viewed_ms = vxc_clock_now_ms();
+    offer_token(viewer->token);
+    if (!others.is_running) {
+        start_thread();
+    }
+    wake();
+    while (expects_response() &&
+           vxc_thread_wait(&others.polled, &others.lock, others.viewed_ms + PAGE_OTHERS_WAIT_MS)) {
+    }
+    json_array_foreach(members, i, member)
+    {
+        if (vxc_status_number(member, "id") != own) {
+            add_member(member, viewer, &statuses[i], &nodes[i]);
+        }
+    }
+    (void)pthread_mutex_unlock(&others.lock);
+}
+
+/* ---- setup and teardown ---- */
+
+void page_others_begin(const char *tls)
+{
+    (void)snprintf(others.tls, sizeof others.tls, "%s", tls);
+    others.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+}
+
+void page_others_end(void)
+{
+    (void)pthread_mutex_lock(&others.lock);
+    others.must_stop = true;
+    wake();
+    (void)pthread_mutex_unlock(&others.lock);
+    if (others.has_thread) {
+        (void)pthread_join(others.thread, NULL);
+    }
+    json_decref(others.members);
+    (void)close(others.wake);
+}

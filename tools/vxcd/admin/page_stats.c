@@ -1,0 +1,98 @@
+#include "page_stats.h"
+
+#include "page_text.h"
+
+/* Members of the status that the page takes as they are. */
+static const char *const names[] = {"version",
+                                    "role",
+                                    "term",
+                                    "epoch",
+                                    "lag_ms",
+                                    "failover_incomplete",
+                                    "primary_id",
+                                    "last_index",
+                                    "applied_index",
+                                    "uptime_ms",
+                                    "no_space",
+                                    "disk_free_bytes",
+                                    "flush_us_recent",
+                                    "flush_slow_ms",
+                                    "trouble",
+                                    "connections",
+                                    "requests_total",
+                                    "certificate_until",
+                                    "cluster_id",
+                                    "cluster_time_ms",
+                                    "backup"};
+
+static void take(json_t *out, const char *name, json_t *value)
+{
+    if (value != NULL) {
+        (void)json_object_set(out, name, value); /* no memory: the page shows that it is missing */
+    }
+}
+
+/* The bound that is nearly reached, if there is one. */
+static void take_bound(json_t *out, const struct vxc_status *status)
+{
+    for (const struct vxc_status_usage *b = status->bounds; b < status->bounds + VXC_STATUS_BOUNDS;
+         b++) {
+        if (vxc_health_exceeds(b->used, b->limit, VXC_HEALTH_BOUND_PERCENT)) {
+            (void)json_object_set_new(out, "full",
+                                      json_pack("{s:s,s:I}", "bound", b->resource, "percent",
+                                                (json_int_t)(b->used * 100 / b->limit)));
+        }
+    }
+}
+
+json_t *page_figures(const json_t *status, const struct vxc_status *parsed)
+{
+    const json_t *latency = json_object_get(status, "latency");
+    json_t *out = json_object();
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        take(out, names[i], json_object_get(status, names[i]));
+    }
+    take(out, "flush_us_last", json_object_get(json_object_get(status, "log"), "flush_us_last"));
+    take(out, "state_bytes", json_object_get(json_object_get(status, "store"), "file_bytes"));
+    take(out, "writes", json_object_get(json_object_get(latency, "write"), "counts"));
+    take_bound(out, parsed);
+    if (parsed->is_primary) {
+        take(out, "members", json_object_get(status, "members")); /* it knows how far each is */
+    }
+    return out;
+}
+
+/* ---- the diagnosis ---- */
+
+static json_t *optional(int64_t number)
+{
+    return number < 0 ? json_null() : json_integer(number);
+}
+
+void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
+{
+    json_t *findings = json_array(), *lags = json_object(), *member;
+    size_t i;
+
+    for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+        (void)json_array_append_new(
+            findings,
+            json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "name", f->rule->name, "level",
+                      vxc_severity_names[f->severity], "members", f->members, "title", f->title,
+                      "why", f->cause, "advice", f->advice, "command", f->command));
+    }
+    json_array_foreach(json_object_get(data, "members"), i, member)
+    {
+        page_put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
+        page_put(member, "behind", optional(vxc_status_behind(d->topology.source, d->nodes[i].id)));
+    }
+    for (const struct vxc_site *s = d->topology.sites; s < d->topology.sites + d->topology.count;
+         s++) {
+        page_put(lags, s->name,
+                 json_pack("{s:o,s:b}", "lag_ms", optional((int64_t)s->lag_ms), "lagging",
+                           vxc_site_is_lagging(s)));
+    }
+    page_put(data, "findings", findings);
+    page_put(data, "site_lags", lags);
+}
