@@ -42,15 +42,21 @@ function(vxc_test_code NAME LAYER)
 endfunction()
 
 # vxc_test(LAYER MODULE [option of vxc_add_test…] [NO_TSAN] [SYSTEM] [SOURCES …] LINK …): the cmocka program
-# tests/unit/<layer>/<module>_test.c as the test <layer>.<module>. It also runs under ASan, and under TSan
-# in the layers that have threads. SYSTEM: with --system the program runs its cases that need root.
+# tests/unit/<layer>/<module>_test.c as the test <layer>.<module>. The module core/lease is named core.lease,
+# and the directory core stands for core/core. The test also runs under ASan, and under TSan in the layers that have
+# threads. SYSTEM: with --system the program runs its cases that need root.
 # Each of the SOURCES is compiled once for all tests.
 function(vxc_test LAYER MODULE)
     cmake_parse_arguments(U "NO_TSAN;SYSTEM" "" "LINK;SOURCES" ${ARGN})
     if(U_NO_TSAN AND VXC_SANITIZE STREQUAL "thread")
         return()
     endif()
-    set(program ${LAYER}_${MODULE}_test)
+    string(REPLACE / . name ${LAYER}/${MODULE})
+    string(REPLACE . _ program ${name}_test)
+    if(IS_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${MODULE})
+        cmake_path(GET MODULE FILENAME main_module)
+        string(APPEND MODULE /${main_module})
+    endif()
     add_executable(${program} ${MODULE}_test.c)
     vxc_test_code(${program} ${LAYER} ${U_LINK})
     foreach(source ${U_SOURCES})
@@ -71,14 +77,14 @@ function(vxc_test LAYER MODULE)
         add_dependencies(tsan_tests ${program})
     endif()
     # In memory, because the unit tests call fsync a hundred thousand times.
-    vxc_add_test(${LAYER}.${MODULE} ${U_UNPARSED_ARGUMENTS} IN_MEMORY SANITIZE ${sanitizers}
+    vxc_add_test(${name} ${U_UNPARSED_ARGUMENTS} IN_MEMORY SANITIZE ${sanitizers}
         COMMAND <bin>/test-programs/${program})
     if(U_SYSTEM)
         set(command COMMAND <bin>/test-programs/${program} --system)
-        vxc_add_test(system.${LAYER}.${MODULE} TIER system ${command})
-        vxc_add_test(system.asan.${LAYER}.${MODULE} TIER system PRESET asan ${command})
+        vxc_add_test(system.${name} TIER system ${command})
+        vxc_add_test(system.asan.${name} TIER system PRESET asan ${command})
         if(tsan IN_LIST sanitizers)
-            vxc_add_test(system.tsan.${LAYER}.${MODULE} TIER full PRESET tsan ${command})
+            vxc_add_test(system.tsan.${name} TIER full PRESET tsan ${command})
         endif()
     endif()
 endfunction()

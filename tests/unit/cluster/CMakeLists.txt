@@ -6,19 +6,20 @@ vxc_test(cluster cluster_version LINK vxc_cluster)
 vxc_test(cluster cluster_handshake LINK vxc_cluster -Wl,--wrap=vxc_link_send,--wrap=vxc_link_end
     -Wl,--wrap=vxc_link_opened,--wrap=vxc_conn_address,--wrap=vxc_cluster_admit,--wrap=vxc_peer_send_error)
 vxc_test(cluster compression LINK vxc_cluster)
-vxc_test(cluster source LINK vxc_cluster)
-vxc_test(cluster enrollment SOURCES ../consensus/cluster.c ../consensus/world.c LINK vxc_cluster)
-vxc_test(cluster formation LINK vxc_cluster)
-vxc_test(cluster pace LINK vxc_cluster -Wl,--wrap=nanosleep,--wrap=clock_gettime -Wl,--wrap=vxc_stall_faults)
+vxc_test(cluster snapshot/source LINK vxc_cluster)
+vxc_test(cluster discovery/enrollment SOURCES ../consensus/cluster.c ../consensus/world.c LINK vxc_cluster)
+vxc_test(cluster discovery/formation LINK vxc_cluster)
+vxc_test(cluster snapshot/throttle LINK vxc_cluster -Wl,--wrap=nanosleep,--wrap=clock_gettime
+    -Wl,--wrap=vxc_stall_faults)
 vxc_test(cluster proof LINK vxc_cluster)
 vxc_test(cluster secret LINK vxc_cluster)
 foreach(name accept capacity dial input start)
     vxc_test(cluster cluster_${name} COST 10 SOURCES cluster_fixture.c ${CALLER} LINK vxc_node Threads::Threads)
 endforeach()
-vxc_test(cluster fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
-vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
+vxc_test(cluster snapshot/fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
+vxc_test(cluster snapshot/sender SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
     -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work
     -Wl,--wrap=vxc_replica_offer_image)
-vxc_test(cluster snapshot SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)
+vxc_test(cluster snapshot/jobs SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)

@@ -1,4 +1,4 @@
-vxc_test(gateway route LINK vxc_gateway)
+vxc_test(gateway requests/route LINK vxc_gateway)
 # The gateway over a real state machine and a replica that the test plays.
 set(PUPPET)
 foreach(function propose read is_primary is_ready status members add_standby promote remove transfer
@@ -6,33 +6,34 @@ foreach(function propose read is_primary is_ready status members add_standby pro
         queue_space queue_bytes await_queue withheld_round advances overdue_ms)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
-foreach(name follower gateway membership round session sync)
+foreach(name gateway requests/follower requests/membership requests/round requests/sync sessions/session)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c request_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()
-vxc_test(gateway delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+vxc_test(gateway events/delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
-vxc_test(gateway renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+vxc_test(gateway sessions/renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room -Wl,--wrap=vxc_conn_acknowledged_bytes)
-foreach(name inspection namespace right revocation)
+foreach(name auth/permission auth/revocation requests/inspection sessions/namespace)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()
-foreach(name changes cold fairness lease node_start order read transient)
+foreach(name events/changes requests/read requests/transient scheduling/cold scheduling/fairness sessions/lease
+        sessions/node_start sessions/order)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()
-vxc_test(gateway topology SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+vxc_test(gateway events/topology SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 vxc_test(gateway audit SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
-vxc_test(gateway resume SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+vxc_test(gateway sessions/resume SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 vxc_test(gateway invariant SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget -Wl,--wrap=vxc_check_failed)
 set(STUBS conn_is_local conn_is_read conn_is_choked conn_is_stalled replica_is_primary replica_status
     replica_note_clients)
 list(TRANSFORM STUBS PREPEND -Wl,--wrap=vxc_)
-vxc_test(gateway reach LINK vxc_gateway ${STUBS})
+vxc_test(gateway sessions/reach LINK vxc_gateway ${STUBS})

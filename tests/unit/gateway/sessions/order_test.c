@@ -1,0 +1,158 @@
+/* The order of a session's writes through refusals by the gateway and by the response cache. */
+#include "unit/gateway/gateway_fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS = 4, SHARED_LOCKS = 1024, ORDER = 4096 }; /* features */
+
+/* Returns the features that the node has confirmed. */
+static uint64_t open_session(struct world *w, struct client *c, uint64_t features)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+
+    m.hello = (struct vxc_msg_hello){.version_min = 1, .version_max = 1, .features = features};
+    client_open(w, c);
+    client_expect(c, client_send(c, &m), VXC_KIND_HELLO_REPLY, &m);
+    (void)client_open_session(c);
+    return m.hello_reply.features;
+}
+
+/* Its response has the previous value of the key. */
+static uint32_t put(struct client *c, uint64_t sequence, uint64_t floor)
+{
+    struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
+
+    m.map_put = (struct vxc_msg_map_put){
+        .map = text("m"), .key = text("k"), .value = text("v"), .want_old = true};
+    return client_send_with_floor(c, sequence, floor, &m);
+}
+
+static void expect_success(struct client *c, uint32_t id)
+{
+    struct vxc_message m;
+
+    world_commit(c->world);
+    client_expect(c, id, VXC_KIND_VALUE_REPLY, &m);
+}
+
+static void expect_rejection(struct client *c, uint64_t sequence, uint64_t floor, int code)
+{
+    c->world->replica.propose_code = code;
+    client_expect_error(c, put(c, sequence, floor), code, "");
+    c->world->replica.propose_code = 0;
+}
+
+/* The response to the next put then fills the cache. */
+static void store_large_value(struct world *w)
+{
+    static const uint8_t value[VXC_SESSION_REPLY_BYTES_MAX];
+    struct vxc_command command = fixture_command(VXC_OP_MAP_PUT, "m", "k", NULL);
+
+    command.value = vxc_slice(value, sizeof value);
+    assert_int_equal(fixture_run(&w->state, &command)->code, 0);
+}
+
+static void writes_behind_a_refused_one_are_refused_until_the_restart(void **state)
+{
+    static const int codes[] = {VXC_EBUSY, VXC_ENOTPRIMARY};
+    struct client c;
+
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        assert_int_equal(open_session(*state, &c, ORDER), ORDER);
+        expect_rejection(&c, 1, 0, codes[i]);
+        client_expect_error(&c, put(&c, 2, 0), VXC_EBUSY, "an earlier write");
+        /* The first one has timed out, but the second will be retried. */
+        client_expect_error(&c, put(&c, 3, 1), VXC_EBUSY, "an earlier write");
+        expect_success(&c, put(&c, 2, 1));
+        expect_success(&c, put(&c, 3, 1));
+        client_close(&c);
+    }
+}
+
+static void a_full_cache_refuses_all_writes_until_the_restart(void **state)
+{
+    struct client c;
+    uint32_t first;
+
+    (void)open_session(*state, &c, ORDER);
+    store_large_value(*state);
+    first = put(&c, 1, 0);
+    (void)put(&c, 2, 0);
+    (void)put(&c, 3, 1); /* its floor frees the cache */
+    expect_success(&c, first);
+    client_expect_error(&c, first + 1, VXC_EBUSY, "");
+    client_expect_error(&c, first + 2, VXC_EBUSY, "");
+    expect_success(&c, put(&c, 2, 1));
+    expect_success(&c, put(&c, 3, 1));
+    client_close(&c);
+}
+
+/* The client has lost the rejection with its connection, and retries. */
+static void a_rejected_write_is_not_executed_after_a_later_one(void **state)
+{
+    struct client c;
+    uint32_t id;
+
+    (void)open_session(*state, &c, ORDER);
+    expect_rejection(&c, 1, 0, VXC_ENOSPC);
+    expect_success(&c, put(&c, 2, 0));
+    id = put(&c, 1, 0);
+    world_commit(*state);
+    client_expect_error(&c, id, VXC_ECONFLICT, "a later write");
+    expect_success(&c, put(&c, 2, 1));
+    client_close(&c);
+}
+
+static void a_released_client_may_retry_in_any_order(void **state)
+{
+    struct client c;
+
+    (void)open_session(*state, &c, SHARED_LOCKS);
+    expect_rejection(&c, 1, 0, VXC_EBUSY);
+    expect_success(&c, put(&c, 2, 0));
+    expect_success(&c, put(&c, 1, 0));
+    client_close(&c);
+}
+
+static void the_order_begins_when_the_migration_is_announced(void **state)
+{
+    struct world *w = world_before_migration(state);
+    struct vxc_message m = message_of(VXC_KIND_MEMBER_LIST);
+    struct client c;
+
+    assert_int_equal(open_session(w, &c, MEMBERS | SHARED_LOCKS | ORDER), MEMBERS);
+    client_expect(&c, client_send(&c, &m), VXC_KIND_PAGE_REPLY, &m);
+    for (unsigned format = VXC_FORMAT_SHARED_LOCKS; format <= VXC_FORMAT_ORDER; format++) {
+        expect_rejection(&c, 10 * format, 0, VXC_EBUSY);
+        expect_success(&c, put(&c, 10 * format + 1, 0));
+        (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = format});
+        w->now_ms += 100;
+        (void)vxc_gateway_turn(w->gateway);
+        world_settle(w);
+        client_expect(&c, 0, VXC_KIND_HELLO_REPLY, &m);
+        assert_int_equal(m.hello_reply.features,
+                         MEMBERS | SHARED_LOCKS | (format == VXC_FORMAT_ORDER ? ORDER : 0));
+        client_expect(&c, 0, VXC_KIND_PAGE_REPLY, &m);
+    }
+    expect_rejection(&c, 100, 0, VXC_EBUSY);
+    client_expect_error(&c, put(&c, 101, 0), VXC_EBUSY, "an earlier write");
+    client_close(&c);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(writes_behind_a_refused_one_are_refused_until_the_restart),
+        TEST(a_full_cache_refuses_all_writes_until_the_restart),
+        TEST(a_rejected_write_is_not_executed_after_a_later_one),
+        TEST(a_released_client_may_retry_in_any_order),
+        TEST(the_order_begins_when_the_migration_is_announced),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
