@@ -21,7 +21,7 @@ enum {
 /* The stack as the C library writes it, line by line: it needs no memory, but a descriptor. */
 static void say_stack(void *const *stack, int depth)
 {
-    char text[VXC_SAY_SIZE_MAX];
+    char text[VXC_ASYNC_OUTPUT_SIZE_MAX];
     const int fd = memfd_create("vxc-stack", MFD_CLOEXEC);
     ssize_t size;
 
@@ -35,21 +35,21 @@ static void say_stack(void *const *stack, int depth)
         size--; /* whole lines only: the innermost come first */
     }
     if (size > 0) {
-        vxc_say_last(text, (size_t)size);
+        vxc_async_output_last(text, (size_t)size);
     }
 }
 
 _Noreturn void vxc_check_failed(const char *condition, const char *file, int line,
                                 const char *function)
 {
-    char text[VXC_SAY_SIZE_MAX];
+    char text[VXC_ASYNC_OUTPUT_SIZE_MAX];
     void *stack[STACK_DEPTH_MAX];
     int depth = backtrace(stack, STACK_DEPTH_MAX);
     int size = snprintf(text, sizeof text, "vxc: check failed: %.2000s (%.1000s:%d, %.500s)\n",
                         condition, file, line, function);
 
     if (size > 0) {
-        vxc_say_last(text, (size_t)size);
+        vxc_async_output_last(text, (size_t)size);
     }
     say_stack(stack, depth);
     abort();
@@ -100,7 +100,7 @@ static _Noreturn void end_process(int status, const char *format, va_list args)
 static _Noreturn void end_process(int status, const char *format, va_list args)
 {
     static const char intro[] = "vxc: fatal: ";
-    char line[VXC_SAY_SIZE_MAX]; /* paths and what LMDB says fit */
+    char line[VXC_ASYNC_OUTPUT_SIZE_MAX]; /* paths and what LMDB says fit */
     size_t size = sizeof intro - 1;
     int written;
 
@@ -111,7 +111,7 @@ static _Noreturn void end_process(int status, const char *format, va_list args)
         size += (size_t)written < room ? (size_t)written : room;
     }
     line[size++] = '\n';
-    vxc_say_last(line, size);
+    vxc_async_output_last(line, size);
     fulfil_wishes();
     _exit(status);
 }
@@ -124,7 +124,7 @@ _Noreturn void vxc_fatal(const char *format, ...)
     end_process(FATAL_EXIT_STATUS, format, args);
 }
 
-_Noreturn void vxc_fatal_damage(const char *format, ...)
+_Noreturn void vxc_fatal_corruption(const char *format, ...)
 {
     va_list args;
 

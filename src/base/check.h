@@ -57,9 +57,9 @@ _Noreturn void vxc_fatal(const char *format, ...) __attribute__((format(printf, 
 
 /* The same for damage met in what this node has stored; exit status 6, for a restart will not
  * help. */
-_Noreturn void vxc_fatal_damage(const char *format, ...) __attribute__((format(printf, 1, 2)));
+_Noreturn void vxc_fatal_corruption(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Work that is still to be done when vxc_fatal or vxc_fatal_damage ends the process: after the
+/* Work that is still to be done when vxc_fatal or vxc_fatal_corruption ends the process: after the
  * message, by the same thread, while others go on. It removes what nobody may find half made. `run`
  * makes system calls only, because memory may have run out. */
 struct vxc_last_wish {

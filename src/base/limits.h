@@ -169,18 +169,18 @@
  * sooner. Well below an election timeout. */
 #define VXC_CLIENT_NEARBY_MS 250u
 /* ms that a ping may be unanswered before scouts look for a newer epoch: a WAN round trip */
-#define VXC_CLIENT_SCOUT_AFTER_MS 250u
+#define VXC_CLIENT_PROBE_AFTER_MS 250u
 /* ms between the hellos of a scout, and between polls of the scouts' sockets. Both add to the time
  * of a site failover, of which the server needs about 1,100. The first doubles after
  * VXC_CLIENT_SEARCH_EAGER_MS. */
-#define VXC_CLIENT_SCOUT_HELLO_MS 100u
-#define VXC_CLIENT_SCOUT_TURN_MS  20u
+#define VXC_CLIENT_PROBE_HELLO_MS 100u
+#define VXC_CLIENT_PROBE_TURN_MS  20u
 /* ms for a scout's connection to be accepted, and for its hello: five round trips to a distant
  * site. It doubles with each failure, up to VXC_CLIENT_CONNECT_MS_ALONE. */
-#define VXC_CLIENT_SCOUT_CONNECT_MS 1000u
+#define VXC_CLIENT_PROBE_CONNECT_MS 1000u
 /* scouts of all clients of a process. Each takes two descriptors and a TLS handshake; together they
  * use a quarter of the usual descriptor limit of 1,024. */
-#define VXC_CLIENT_SCOUTS_MAX 128u
+#define VXC_CLIENT_PROBES_MAX 128u
 /* ms that a client with a staleness limit stays on the primary without needing it. Each attempt to
  * return to a node that still lags costs one read about three WAN round trips. */
 #define VXC_CLIENT_RETURN_MS 5000u
@@ -270,7 +270,7 @@
 /* bytes of log that the state on disk lacks; an eighth starts a commit, and admission paces from
  * half of it on. It bounds the log's room on the disk, and what a start replays */
 #define VXC_LOG_UNSYNCED_MAX        (4096ull * VXC_MIB)
-#define VXC_FREEZE_IDLE_MS          100u /* age of the oldest dirty row that starts one when idle */
+#define VXC_WRITE_BEHIND_IDLE_MS    100u /* age of the oldest dirty row that starts one when idle */
 #define VXC_RECLAIM_ROWS_PER_COMMIT 20000u       /* rows of cleared objects deleted per commit */
 #define VXC_LMDB_MAP_SIZE           (1ull << 40) /* bytes of address space, not of disk */
 /* bytes of page buffers that a transaction may leave behind, and ms after the last one that left
@@ -289,8 +289,8 @@
 /* ---- duty cycles of background work (duty_cycle.h) ---- */
 /* The pause of a snapshot's thread at full load, as a multiple of its CPU time, so that it uses a
  * quarter of a core. The maximum is short because a cancellation waits for the pause. */
-#define VXC_PACE_PAUSE_TIMES  3u
-#define VXC_PACE_PAUSE_NS_MAX 100000000u
+#define VXC_SNAPSHOT_THROTTLE_PAUSE_TIMES  3u
+#define VXC_SNAPSHOT_THROTTLE_PAUSE_NS_MAX 100000000u
 /* The pause after a step that frees part of a deleted file, as a multiple of its duration, so that
  * the log has the disk most of the time. The maximum is short because a stopping node waits. */
 #define VXC_DISK_RELEASE_PAUSE_TIMES  3u
@@ -598,12 +598,14 @@
 #define VXC_SNAPSHOT_STALLED_MS 10000u
 
 /* ---- images for peers ---- */
-#define VXC_PEER_IMAGE_READ_SIZE  (1u * VXC_MIB) /* bytes asked for at a time: a turn stays short */
-#define VXC_PEER_IMAGE_INFLIGHT   4u /* pieces asked for at a time: heartbeats flow between */
-#define VXC_PEER_IMAGE_TURN_BYTES (2u * VXC_MIB) /* bytes sent to all peers in one turn */
-#define VXC_PEER_IMAGE_RETRY_MS   1000u /* what was asked for did not come: it is asked for again */
-#define VXC_PEER_IMAGE_SILENCE_MS 30000u /* a peer that says nothing so long is given up */
-#define VXC_PEER_IMAGE_REFUSALS_MAX                                                                \
+#define VXC_PEER_SNAPSHOT_READ_SIZE                                                                \
+    (1u * VXC_MIB)                      /* bytes asked for at a time: a turn stays short */
+#define VXC_PEER_SNAPSHOT_INFLIGHT   4u /* pieces asked for at a time: heartbeats flow between */
+#define VXC_PEER_SNAPSHOT_TURN_BYTES (2u * VXC_MIB) /* bytes sent to all peers in one turn */
+#define VXC_PEER_SNAPSHOT_RETRY_MS                                                                 \
+    1000u /* what was asked for did not come: it is asked for again */
+#define VXC_PEER_SNAPSHOT_SILENCE_MS 30000u /* a peer that says nothing so long is given up */
+#define VXC_PEER_SNAPSHOT_REFUSALS_MAX                                                             \
     4u /* damaged pieces in one place before the image is given up */
 /* bytes of log kept behind an image while it travels; then the transfer begins anew */
 #define VXC_LOG_HELD_BYTES_MAX (4ull << 30)
@@ -627,14 +629,14 @@
 #define VXC_LOG_RETENTION_MAX (1ull << 40)
 /* ms between snapshots for a remote standby whose transfers keep failing. It doubles with each
  * failure, because every attempt loads the primary and the WAN. */
-#define VXC_REMOTE_IMAGE_DELAY_MS_MIN 1000u
-#define VXC_REMOTE_IMAGE_DELAY_MS_MAX 600000u
+#define VXC_REMOTE_SNAPSHOT_DELAY_MS_MIN 1000u
+#define VXC_REMOTE_SNAPSHOT_DELAY_MS_MAX 600000u
 /* ms that a member waits for connections within its site before it fetches over the WAN: several
  * attempts to dial */
 #define VXC_SITE_CONNECT_WAIT_MS 1000u
 /* ms without a response, and without progress, until another source of a snapshot is tried */
-#define VXC_SITE_IMAGE_SILENCE_MS 10000u
-#define VXC_SITE_IMAGE_STALL_MS   60000u
+#define VXC_SITE_SNAPSHOT_SILENCE_MS 10000u
+#define VXC_SITE_SNAPSHOT_STALL_MS   60000u
 
 /* ---- pauses of the event loop (loop_gap.h); see also VXC_PAUSE_MS_MIN ---- */
 /* ms by which a wait may overrun its timeout before the sockets are polled again. A second poll
@@ -713,12 +715,12 @@
 #define VXC_HEARTBEATS_PER_ELECTION_MIN 2u
 /* bytes of log lines that wait for whoever reads them: an hour of a busy node; then they are
  * counted */
-#define VXC_SAY_QUEUE_SIZE (256u * VXC_KIB)
+#define VXC_ASYNC_OUTPUT_QUEUE_SIZE (256u * VXC_KIB)
 /* bytes beyond that for audit lines alone: over 10,000 of them; touched only when needed */
-#define VXC_SAY_AUDIT_SIZE (2u * VXC_MIB)
+#define VXC_ASYNC_OUTPUT_AUDIT_SIZE (2u * VXC_MIB)
 /* bytes beyond those for the requests of operators, whose lines no tenant may displace */
-#define VXC_SAY_OPERATOR_SIZE (1u * VXC_MIB)
-#define VXC_SAY_SIZE_MAX                                                                           \
+#define VXC_ASYNC_OUTPUT_OPERATOR_SIZE (1u * VXC_MIB)
+#define VXC_ASYNC_OUTPUT_SIZE_MAX                                                                  \
     4096u /* bytes of one line, and of one write: a pipe takes them as a whole */
 #define VXC_SETTINGS_SIZE_MAX VXC_MIB /* bytes of a file with options; more is another file */
 

@@ -26,14 +26,14 @@ enum vxc_level {
 
 /* The bit that a request of this level asks for. */
 #define VXC_LEVEL_BIT(level) (1u << (level))
-#define VXC_RIGHTS_ALL       ((2u << VXC_LEVEL_MONITOR) - 1u)
+#define VXC_PERMISSIONS_ALL  ((2u << VXC_LEVEL_MONITOR) - 1u)
 
 /* The bits that a grant of this level gives. */
 static inline uint8_t vxc_level_bits(enum vxc_level level)
 {
     switch (level) {
     case VXC_LEVEL_OPERATOR:
-        return VXC_RIGHTS_ALL;
+        return VXC_PERMISSIONS_ALL;
     case VXC_LEVEL_MONITOR:
         return VXC_LEVEL_BIT(VXC_LEVEL_MONITOR) | VXC_LEVEL_BIT(VXC_LEVEL_ANY);
     default:

@@ -147,7 +147,7 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
 
 static int inherit_credentials(struct vxc_client *scout, const struct vxc_client *parent)
 {
-    int rv = vxc_tunnel_set(scout, parent->tls.dir, parent->tls.name);
+    int rv = vxc_client_tls_set(scout, parent->tls.dir, parent->tls.name);
 
     rv = rv != 0 ? rv : vxc_identity_set(scout, parent->token_path);
     return rv != 0 ? rv : vxc_core_set_token(scout->core, vxc_core_token(parent->core));
@@ -155,7 +155,7 @@ static int inherit_credentials(struct vxc_client *scout, const struct vxc_client
 
 static int load_credentials(struct vxc_client *client)
 {
-    const int rv = vxc_tunnel_set_environment(client);
+    const int rv = vxc_client_tls_set_environment(client);
 
     return rv != 0 ? rv : vxc_identity_set_environment(client);
 }
@@ -215,7 +215,7 @@ int vxc_client_create(const struct vxc_client_options *given, struct vxc_client 
     return rv != 0 ? rv : create(&options, NULL, out, &birth);
 }
 
-int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
+int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
                             struct vxc_client **scout)
 {
     struct vxc_client_options options = vxc_client_options();
@@ -311,7 +311,7 @@ int vxc_client_use_tls(struct vxc_client *client, const char *dir, const char *n
     int rv;
 
     lock(client);
-    rv = vxc_tunnel_set(client, dir, name);
+    rv = vxc_client_tls_set(client, dir, name);
     unlock(client);
     return rv;
 }
@@ -362,7 +362,7 @@ void vxc_client_free(struct vxc_client *client)
     }
     vxc_check(vxc_client_stop(client) == 0); /* not within a callback */
     lock(client);
-    vxc_keeper_end(client);
+    vxc_keepalive_end(client);
     unlock(client);
     say_farewell(client);
     lock(client);
@@ -371,12 +371,12 @@ void vxc_client_free(struct vxc_client *client)
     client->driver = pthread_self();
     vxc_core_free(client->core);
     client->core = NULL;
-    vxc_scouts_stop(client);
+    vxc_probes_stop(client);
     unlock(client);
     vxc_socket_close(client);
     vxc_parking_close(client);
     vxc_kept_close(client);
-    vxc_tunnel_free(client);
+    vxc_client_tls_free(client);
     vxc_free(client->token_path);
     vxc_driver_deinit(client);
     vxc_free(client->read_buffer);
@@ -389,9 +389,9 @@ void vxc_client_abandon(struct vxc_client *client)
     vxc_socket_close(client); /* the parent goes on with it */
     vxc_parking_close(client);
     vxc_kept_close(client);
-    vxc_scouts_abandon(client);
+    vxc_probes_abandon(client);
     (void)close(client->wake_fd);
-    vxc_tunnel_free(client);
+    vxc_client_tls_free(client);
     vxc_free(client->token_path);
     vxc_free(client->read_buffer);
     vxc_free(client);
@@ -621,11 +621,11 @@ static int want_session(struct vxc_client *client, uint64_t session, struct vxc_
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_keeper_begin(client);
+    rv = vxc_keepalive_begin(client);
     if (rv != 0) {
         return rv;
     }
-    vxc_keeper_recall(client);
+    vxc_keepalive_recall(client);
     vxc_driver_quiet(client);
     vxc_waiter_init(&call.waiter);
     rv = vxc_core_want_session(client->core, session, secret, first_sequence, timeout_ms, name,

@@ -37,7 +37,7 @@ struct waiter {
 TAILQ_HEAD(waiter_list, waiter);
 
 /* The thread that keeps a session alive (keepalive.c). */
-struct vxc_keeper {
+struct vxc_keepalive {
     _Atomic pid_t pid; /* of the process that has it; 0 = it was not started */
     pthread_t thread;
     pthread_cond_t changed; /* it may be needed */
@@ -49,7 +49,7 @@ struct vxc_keeper {
 };
 
 /* Parallel connections that look for the primary (connection/probe.c). */
-struct vxc_scouts {
+struct vxc_probes {
     bool active;
     bool following; /* the current connection attempt goes to a node that a scout reported */
     uint64_t turn_ms;
@@ -121,7 +121,7 @@ struct vxc_client {
     pthread_t thread;
     bool self_driven;   /* in a loop of the program's, for good */
     uint64_t driven_ms; /* when somebody last ceased to drive */
-    struct vxc_keeper keeper;
+    struct vxc_keepalive keeper;
 
     /* the connection */
     int fd; /* -1 = none */
@@ -147,7 +147,7 @@ struct vxc_client {
     bool heeds_refusals; /* until a server has served it: when all refuse, nobody waits on */
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
-    struct vxc_scouts scouts;
+    struct vxc_probes scouts;
     struct vxc_parking parking;
     struct vxc_kept kept;
     struct vxc_path_check path_check;
@@ -217,19 +217,19 @@ void vxc_denial_on_input(struct vxc_client *client);
 int vxc_client_need_session(struct vxc_client *client);
 /* Creates a scout for this endpoint with the cluster id and credentials of `client`, whose lock is
  * held. */
-int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
+int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
                             struct vxc_client **scout);
 
 /* ---- connection/probe.c; the lock is held ---- */
 
 /* Starts, drives and stops the scouts. Returns the endpoint of a usable node that one has found, or
  * NULL. */
-const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client);
-uint64_t vxc_scouts_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+const struct vxc_endpoint *vxc_probes_turn(struct vxc_client *client);
+uint64_t vxc_probes_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
 /* Call it before the socket is closed. */
-void vxc_scouts_on_disconnect(struct vxc_client *client, int why);
-void vxc_scouts_stop(struct vxc_client *client);
-void vxc_scouts_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */
+void vxc_probes_on_disconnect(struct vxc_client *client, int why);
+void vxc_probes_stop(struct vxc_client *client);
+void vxc_probes_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */
 
 /* ---- parking.c; the lock is held ---- */
 
@@ -285,26 +285,26 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 
 /* Reads the folder and takes it for the connections to come; NULL or "" = clear text. VXC_EINVAL,
  * VXC_ENOMEM: client->error says why, and nothing has changed. */
-int vxc_tunnel_set(struct vxc_client *client, const char *dir, const char *name);
-int vxc_tunnel_set_environment(struct vxc_client *client);
-void vxc_tunnel_free(struct vxc_client *client);
+int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *name);
+int vxc_client_tls_set_environment(struct vxc_client *client);
+void vxc_client_tls_free(struct vxc_client *client);
 
 /* Begins TLS on the socket. VXC_ENOMEM. */
-int vxc_tunnel_begin(struct vxc_client *client);
+int vxc_client_tls_begin(struct vxc_client *client);
 /* Goes on with the handshake. 0: it is done, and *rest is behind it; VXC_EBUSY: more has to come.
  * Else client->error says why there will be none. */
-int vxc_tunnel_shake(struct vxc_client *client, struct vxc_slice *rest);
-void vxc_tunnel_close(struct vxc_client *client);
+int vxc_client_tls_handshake(struct vxc_client *client, struct vxc_slice *rest);
+void vxc_client_tls_close(struct vxc_client *client);
 
 /* The next bytes for the core, in its read_buffer; none: all of *in was taken. VXC_ECLOSED,
  * VXC_EPROTO, VXC_ENOMEM. */
-int vxc_tunnel_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
-                    struct vxc_error *err);
+int vxc_client_tls_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
+                        struct vxc_error *err);
 /* Seals and sends what the core has. 0, VXC_EBUSY: the rest has to wait; VXC_ECLOSED with errno
  * set. */
-int vxc_tunnel_write(struct vxc_client *client);
+int vxc_client_tls_write(struct vxc_client *client);
 /* Are there sealed bytes that the socket has not taken? */
-bool vxc_tunnel_has_output(const struct vxc_client *client);
+bool vxc_client_tls_has_output(const struct vxc_client *client);
 
 /* ---- driver.c; the lock is held ---- */
 
@@ -338,18 +338,18 @@ void vxc_driver_done(struct waiter *waiter);
 
 /* ---- keepalive.c; the lock is held, but for init and deinit ---- */
 
-void vxc_keeper_init(struct vxc_client *client);
-void vxc_keeper_deinit(struct vxc_client *client);
+void vxc_keepalive_init(struct vxc_client *client);
+void vxc_keepalive_deinit(struct vxc_client *client);
 /* Makes sure that somebody keeps the session that is about to be opened. Does nothing for a client
  * that the program drives in a loop. VXC_ENOMEM. */
-int vxc_keeper_begin(struct vxc_client *client);
+int vxc_keepalive_begin(struct vxc_client *client);
 /* Tells the keeper that a thread has stopped driving. */
-void vxc_keeper_look(struct vxc_client *client);
+void vxc_keepalive_look(struct vxc_client *client);
 /* Makes the keeper give the driver's role to this thread, or to one that it has started. The lock
  * is given away meanwhile. */
-void vxc_keeper_recall(struct vxc_client *client);
+void vxc_keepalive_recall(struct vxc_client *client);
 /* Ends the keeper, because the program drives in a loop of its own. */
-void vxc_keeper_dismiss(struct vxc_client *client);
-void vxc_keeper_end(struct vxc_client *client);
+void vxc_keepalive_dismiss(struct vxc_client *client);
+void vxc_keepalive_end(struct vxc_client *client);
 
 #endif

@@ -26,13 +26,13 @@ int vxc_driver_init(struct vxc_client *client)
     (void)pthread_cond_init(&client->quiet, NULL);
     (void)pthread_cond_init(&client->role_free, NULL);
     TAILQ_INIT(&client->waiters);
-    vxc_keeper_init(client);
+    vxc_keepalive_init(client);
     return 0;
 }
 
 void vxc_driver_deinit(struct vxc_client *client)
 {
-    vxc_keeper_deinit(client);
+    vxc_keepalive_deinit(client);
     (void)pthread_cond_destroy(&client->role_free);
     (void)pthread_cond_destroy(&client->quiet);
     (void)pthread_mutex_destroy(&client->lock);
@@ -163,7 +163,7 @@ static void offer_role(struct vxc_client *client)
 void vxc_driver_give_role(struct vxc_client *client)
 {
     client->driving = false;
-    vxc_keeper_look(client);
+    vxc_keepalive_look(client);
     offer_role(client);
 }
 
@@ -186,7 +186,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
 {
     TAILQ_INSERT_TAIL(&client->waiters, waiter, link);
     while (!waiter->done && vxc_client_now_ms(client) < deadline_ms) {
-        vxc_keeper_recall(client); /* which may take its time: it may be done by now */
+        vxc_keepalive_recall(client); /* which may take its time: it may be done by now */
         if (waiter->done) {
             break;
         }
@@ -223,7 +223,7 @@ static void *run(void *data)
             (void)drive(client, UINT64_MAX);
         }
         client->driving = false;
-        vxc_keeper_look(client);
+        vxc_keepalive_look(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return NULL;
@@ -251,7 +251,7 @@ int vxc_client_start(struct vxc_client *client)
         rv = create_thread(client);
         client->started = rv == 0;
         vxc_driver_wake(client); /* whoever drives gives the role to the thread */
-        vxc_keeper_recall(client);
+        vxc_keepalive_recall(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return rv;
@@ -274,7 +274,7 @@ int vxc_client_stop(struct vxc_client *client)
         vxc_check(pthread_join(client->thread, NULL) == 0);
         (void)pthread_mutex_lock(&client->lock);
         client->started = client->stopping = false;
-        vxc_keeper_look(client);
+        vxc_keepalive_look(client);
         if (!client->driving) {
             offer_role(client);
         }
@@ -290,7 +290,7 @@ int vxc_client_dispatch(struct vxc_client *client)
     int told = 0;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keeper_dismiss(client);
+    vxc_keepalive_dismiss(client);
     if (client->started || vxc_driver_within_callback(client)) {
         told = VXC_EINVAL;
     } else if (!client->driving) {
@@ -310,7 +310,7 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
 {
     struct waiter waiter;
 
-    vxc_keeper_recall(client);
+    vxc_keepalive_recall(client);
     if (!client->driving) {
         return !client->started;
     }
@@ -318,7 +318,7 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
     TAILQ_INSERT_TAIL(&client->waiters, &waiter, link);
     while (client->driving && vxc_client_now_ms(client) < deadline_ms) {
         (void)vxc_thread_wait(&waiter.changed, &client->lock, deadline_ms);
-        vxc_keeper_recall(client);
+        vxc_keepalive_recall(client);
     }
     TAILQ_REMOVE(&client->waiters, &waiter, link);
     vxc_waiter_deinit(&waiter);
@@ -349,7 +349,7 @@ int vxc_client_fd(struct vxc_client *client)
     int fd;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keeper_dismiss(client);
+    vxc_keepalive_dismiss(client);
     fd = vxc_socket_fd(client);
     (void)pthread_mutex_unlock(&client->lock);
     return fd;
@@ -360,7 +360,7 @@ short vxc_client_poll_events(struct vxc_client *client)
     short events;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keeper_dismiss(client);
+    vxc_keepalive_dismiss(client);
     events = vxc_socket_events(client);
     (void)pthread_mutex_unlock(&client->lock);
     return events;
@@ -372,7 +372,7 @@ int64_t vxc_client_timeout_ms(struct vxc_client *client)
     int64_t timeout_ms;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keeper_dismiss(client);
+    vxc_keepalive_dismiss(client);
     due_ms = vxc_socket_due_ms(client);
     timeout_ms = vxc_core_has_held(client->core) ? 0
                  : due_ms == UINT64_MAX          ? -1

@@ -37,7 +37,7 @@ static uint64_t begin_ms(const struct vxc_client *client)
 
 static void drive(struct vxc_client *client)
 {
-    struct vxc_keeper *keeper = &client->keeper;
+    struct vxc_keepalive *keeper = &client->keeper;
 
     vxc_driver_take_role(client);
     vxc_core_hold(client->core, true);
@@ -57,7 +57,7 @@ static void drive(struct vxc_client *client)
 static void *run(void *data)
 {
     struct vxc_client *client = data;
-    struct vxc_keeper *keeper = &client->keeper;
+    struct vxc_keepalive *keeper = &client->keeper;
 
     (void)pthread_setname_np(pthread_self(), "vxc-keeper"); /* for people who look */
     (void)pthread_mutex_lock(&client->lock);
@@ -90,17 +90,17 @@ static void forget(struct vxc_client *client)
         client->driving = client->asleep = client->woken = false;
         vxc_core_hold(client->core, false);
     }
-    vxc_keeper_init(client); /* nobody waits in this process */
+    vxc_keepalive_init(client); /* nobody waits in this process */
 }
 
-void vxc_keeper_init(struct vxc_client *client)
+void vxc_keepalive_init(struct vxc_client *client)
 {
-    client->keeper = (struct vxc_keeper){.pid = 0};
+    client->keeper = (struct vxc_keepalive){.pid = 0};
     (void)pthread_cond_init(&client->keeper.changed, NULL);
     (void)pthread_cond_init(&client->keeper.gone, NULL);
 }
 
-int vxc_keeper_begin(struct vxc_client *client)
+int vxc_keepalive_begin(struct vxc_client *client)
 {
     int rv = 0;
 
@@ -116,7 +116,7 @@ int vxc_keeper_begin(struct vxc_client *client)
                          strerror(rv));
 }
 
-void vxc_keeper_look(struct vxc_client *client)
+void vxc_keepalive_look(struct vxc_client *client)
 {
     client->driven_ms = vxc_client_now_ms(client);
     if (client->keeper.waits && is_needed(client)) {
@@ -125,11 +125,11 @@ void vxc_keeper_look(struct vxc_client *client)
     }
 }
 
-void vxc_keeper_recall(struct vxc_client *client)
+void vxc_keepalive_recall(struct vxc_client *client)
 {
     if (is_orphaned(client)) {
         forget(client);
-        (void)vxc_keeper_begin(client); /* without it all is as it would be in a loop */
+        (void)vxc_keepalive_begin(client); /* without it all is as it would be in a loop */
     }
     while (client->keeper.drives) {
         client->keeper.recalled = true;
@@ -138,22 +138,22 @@ void vxc_keeper_recall(struct vxc_client *client)
     }
 }
 
-void vxc_keeper_dismiss(struct vxc_client *client)
+void vxc_keepalive_dismiss(struct vxc_client *client)
 {
     if (!client->started && !client->self_driven) {
         client->self_driven = true;
-        vxc_keeper_recall(client);
+        vxc_keepalive_recall(client);
     }
 }
 
-void vxc_keeper_end(struct vxc_client *client)
+void vxc_keepalive_end(struct vxc_client *client)
 {
     if (is_orphaned(client)) {
         forget(client);
     }
     if (client->keeper.pid != 0) {
         client->keeper.ends = true;
-        vxc_keeper_recall(client);
+        vxc_keepalive_recall(client);
         (void)pthread_cond_signal(&client->keeper.changed);
         (void)pthread_mutex_unlock(&client->lock);
         vxc_check(pthread_join(client->keeper.thread, NULL) == 0);
@@ -162,7 +162,7 @@ void vxc_keeper_end(struct vxc_client *client)
     }
 }
 
-void vxc_keeper_deinit(struct vxc_client *client)
+void vxc_keepalive_deinit(struct vxc_client *client)
 {
     (void)pthread_cond_destroy(&client->keeper.changed);
     (void)pthread_cond_destroy(&client->keeper.gone);

@@ -73,7 +73,7 @@ static void fill_engine(const struct vxc_engine_message *m, struct vxc_message *
         out->peer_vote_result.granted = m->vote_result.granted;
         out->peer_vote_result.pre_vote = m->vote_result.pre_vote;
         break;
-    case VXC_ENGINE_IMAGE:
+    case VXC_ENGINE_SNAPSHOT:
         out->kind = VXC_KIND_PEER_IMAGE;
         out->peer_image.term = m->term;
         out->peer_image.index = m->image.index;
@@ -194,7 +194,7 @@ static int decode_append(const struct vxc_msg_peer_append *m, struct vxc_engine_
 
 static void take_image(const struct vxc_msg_peer_image *m, struct vxc_engine_message *out)
 {
-    out->type = VXC_ENGINE_IMAGE;
+    out->type = VXC_ENGINE_SNAPSHOT;
     out->term = m->term;
     out->image.index = m->index;
     out->image.term = m->index_term;

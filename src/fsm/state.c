@@ -16,7 +16,7 @@ uint64_t vxc_fsm_take_token(struct vxc_fsm *fsm)
     return fsm->next_token++;
 }
 
-void vxc_fsm_damaged(struct vxc_fsm *fsm, enum vxc_database db, const char *what)
+void vxc_fsm_corrupt(struct vxc_fsm *fsm, enum vxc_database db, const char *what)
 {
     if (fsm->damage.code == 0) {
         (void)vxc_error_set(&fsm->damage, VXC_ECORRUPT, "corrupt row in database %s: %s",

@@ -204,7 +204,7 @@ uint64_t vxc_fsm_take_token(struct vxc_fsm *fsm);
 
 /* Reports a row that has a sound checksum and cannot be read. That is remembered, and ends the
  * apply. */
-void vxc_fsm_damaged(struct vxc_fsm *fsm, enum vxc_database db, const char *what);
+void vxc_fsm_corrupt(struct vxc_fsm *fsm, enum vxc_database db, const char *what);
 
 /* Copies into fsm->scratch; the slice is borrowed until scratch grows. Out of memory is fatal: a
  * node that answers differently from the others is worse than one that stops. */
@@ -423,8 +423,8 @@ void vxc_watches_free(struct vxc_fsm *fsm);
 void vxc_watches_flush(struct vxc_fsm *fsm); /* writes the event rows */
 
 /* True when somebody watches this object: lets the data path skip building the event. O(1). */
-bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                 struct vxc_slice name);
+bool vxc_is_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                    struct vxc_slice name);
 /* Format 7: the cluster time since which a map has had watches without a gap. False: it has
  * none. */
 bool vxc_map_watched_since(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,

@@ -241,7 +241,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         struct vxc_session_view view;
         /* An unknown session may exist, in any namespace, by the time the command is applied. */
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) != 0 ||
-            !vxc_rights_show_session(caller, view.namespace_id)) {
+            !vxc_permissions_show_session(caller, view.namespace_id)) {
             command.a = 0; /* there is none that the caller could see */
         }
     }
@@ -345,7 +345,7 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->conn = conn;
     caller->id = vxc_conn_id(conn);
     caller->serial = g->next_serial++;
-    caller->levels.may = caller->legacy.may = VXC_RIGHTS_ALL; /* until its first frame comes */
+    caller->levels.may = caller->legacy.may = VXC_PERMISSIONS_ALL; /* until its first frame comes */
     caller->pruned_namespace_id = VXC_NAMESPACE_NONE;
     vxc_connection_stats_init(&caller->stats,
                               g->options.clock->monotonic_ns(g->options.clock->data) / 1000);
@@ -461,7 +461,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_site_refuse_outdated(caller, frame);
     } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels).may &
                  schema->right) == 0 &&
-                !vxc_rights_allow(caller, frame, &m, schema)) ||
+                !vxc_permissions_allow(caller, frame, &m, schema)) ||
                (caller->slot.is_excess && !vxc_slot_admit(caller, frame, &m))) {
         return;
     } else if (vxc_read_request(caller, frame, &m)) {
@@ -503,7 +503,7 @@ static void log_close(struct vxc_gateway *g, const struct vxc_caller *caller, in
         vxc_logger_event(g->options.logger, VXC_LOGGED_CONN_CLOSED,
                          "conn=%u address=%s reason=\"%s\"", caller->id,
                          vxc_conn_address(caller->conn), reason);
-    } else if (vxc_logger_pace_take(&g->cuts, vxc_gateway_now_ms(g), &left_out)) {
+    } else if (vxc_logger_rate_limit_take(&g->cuts, vxc_gateway_now_ms(g), &left_out)) {
         vxc_logger_event(g->options.logger, VXC_LOGGED_CONN_CUT,
                          "conn=%u address=%s code=%s reason=\"%s\" left_out=%llu", caller->id,
                          vxc_conn_address(caller->conn), vxc_error_name(code), reason,
@@ -513,8 +513,8 @@ static void log_close(struct vxc_gateway *g, const struct vxc_caller *caller, in
 
 void vxc_gateway_log_rest(struct vxc_gateway *g, uint64_t now_ms)
 {
-    const uint64_t cuts = vxc_logger_pace_rest(&g->cuts, now_ms);
-    const uint64_t expired = vxc_logger_pace_rest(&g->expired, now_ms);
+    const uint64_t cuts = vxc_logger_rate_limit_rest(&g->cuts, now_ms);
+    const uint64_t expired = vxc_logger_rate_limit_rest(&g->expired, now_ms);
 
     vxc_audit_turn(g, now_ms);
     if (cuts > 0) {
@@ -547,7 +547,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     vxc_identity_disconnect(caller);
     vxc_reach_forget(caller);
     vxc_lease_closed(caller, code);
-    vxc_snapshots_forget(g->options.snapshots, caller);
+    vxc_snapshot_jobs_forget(g->options.snapshots, caller);
     vxc_caller_close(caller); /* only what the log holds must be waited for */
     if (caller->head == NULL) {
         free_caller(caller);

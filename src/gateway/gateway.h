@@ -76,7 +76,7 @@ struct vxc_gateway_options {
     uint32_t read_work;              /* per turn; 0 = VXC_READ_WORK_PER_TURN */
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
     void *data;
-    struct vxc_snapshots *snapshots; /* borrowed */
+    struct vxc_snapshot_jobs *snapshots; /* borrowed */
     /* Appends the status JSON. */
     void (*status)(void *data, struct vxc_buffer *out);
     /* Where a member of the cluster can be reached, "" when nobody knows; NULL: there are none. */

@@ -326,9 +326,9 @@ struct vxc_gateway {
     struct vxc_slots slots;
     struct vxc_reach reach;
     struct vxc_slow slow;
-    struct vxc_logger_pace cuts;     /* of connections … */
-    struct vxc_logger_pace expired;  /* … and sessions, in the log */
-    struct vxc_audit_client *denied; /* counters of audit/denial.c; owned */
+    struct vxc_logger_rate_limit cuts;    /* of connections … */
+    struct vxc_logger_rate_limit expired; /* … and sessions, in the log */
+    struct vxc_audit_client *denied;      /* counters of audit/denial.c; owned */
     struct {
         LIST_HEAD(, vxc_caller) callers;       /* that have a user or a certificate */
         TAILQ_HEAD(, vxc_caller) denied;       /* by close_due_ms */
@@ -546,17 +546,18 @@ static inline bool vxc_levels_may_write(struct vxc_levels levels)
 }
 /* The levels do not have what the request asks for: may it be served all the same, because of the
  * name that it is about? False: it has been refused. */
-bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
-                      const struct vxc_message *message, const struct vxc_message_schema *schema);
+bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
+                           const struct vxc_message *message,
+                           const struct vxc_message_schema *schema);
 /* What the session owns without the caller being permitted to ("a watch"); NULL = nothing. */
-const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session);
+const char *vxc_permissions_forbid_session(struct vxc_caller *caller, uint64_t session);
 /* True when it has no permission beyond that of every user. */
-bool vxc_rights_are_none(const struct vxc_caller *caller);
+bool vxc_permissions_are_none(const struct vxc_caller *caller);
 /* True when it has this level in every namespace. */
-bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level);
+bool vxc_permissions_cover_all(const struct vxc_caller *caller, enum vxc_level level);
 /* Is the caller to see the namespace in a list, or a session of that namespace? */
-bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
-bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace_id);
+bool vxc_permissions_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
+bool vxc_permissions_show_session(const struct vxc_caller *caller, uint64_t namespace_id);
 
 /* ---- guest.c ---- */
 

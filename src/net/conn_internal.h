@@ -83,7 +83,7 @@ struct vxc_conn {
     struct vxc_buffer out;        /* gathered in this turn */
     struct vxc_buffer sending;    /* being written */
     struct vxc_tls_stream *tls;   /* when it is sealed */
-    struct vxc_shake *shake;      /* until then */
+    struct vxc_handshake *shake;  /* until then */
     uint64_t held_bytes;          /* of the three, as counted by the listener */
     uint64_t written_bytes;       /* since it began, `sending` included */
     uint64_t handled_bytes;       /* of the frames that were handed out */
@@ -141,7 +141,7 @@ struct vxc_listener {
         const struct vxc_tls_context *server; /* borrowed; NULL = no TLS */
         const struct vxc_tls_context *client; /* for connections that are dialed */
         bool takes_clear;                     /* beside TLS */
-        struct vxc_shaker *shaker;
+        struct vxc_handshake_worker *shaker;
         uint8_t *sealed;           /* VXC_CONN_READ_SIZE bytes as they arrive, shared by all */
         struct vxc_buffer sealing; /* bytes as they leave, shared by all */
         /* addresses where a handshake failed: the next call there is in the clear */

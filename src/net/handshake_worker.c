@@ -9,24 +9,24 @@
 
 #include <pthread.h>
 
-TAILQ_HEAD(shakes, vxc_shake);
+TAILQ_HEAD(shakes, vxc_handshake);
 
-struct vxc_shaker {
-    struct vxc_shaker_hooks hooks;
+struct vxc_handshake_worker {
+    struct vxc_handshake_worker_hooks hooks;
     uv_async_t back; /* steps are done */
     pthread_t thread;
-    struct shakes waiting[SHAKE_PRIORITIES]; /* of the loop */
-    unsigned working[SHAKE_PRIORITIES];      /* with the thread, or done but not seen yet */
+    struct shakes waiting[HANDSHAKE_PRIORITIES]; /* of the loop */
+    unsigned working[HANDSHAKE_PRIORITIES];      /* with the thread, or done but not seen yet */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
-    struct shakes given[SHAKE_PRIORITIES];
+    struct shakes given[HANDSHAKE_PRIORITIES];
     bool member_was_last; /* of the new handshakes */
     struct shakes done;
     bool ends;
 };
 
-static void free_shake(struct vxc_shake *shake)
+static void free_shake(struct vxc_handshake *shake)
 {
     vxc_tls_stream_free(shake->stream);
     vxc_buffer_free(&shake->in);
@@ -36,19 +36,19 @@ static void free_shake(struct vxc_shake *shake)
 
 /* ---- the thread ---- */
 
-static void take_step(struct vxc_shake *shake)
+static void take_step(struct vxc_handshake *shake)
 {
     struct vxc_slice in = vxc_buffer_slice(&shake->in);
 
-    shake->code = vxc_tls_shake(shake->stream, &in, &shake->out, &shake->err);
+    shake->code = vxc_tls_handshake(shake->stream, &in, &shake->out, &shake->err);
     shake->used = shake->in.size - in.size;
 }
 
-static struct vxc_shake *choose(struct vxc_shaker *shaker)
+static struct vxc_handshake *choose(struct vxc_handshake_worker *shaker)
 {
-    struct vxc_shake *begun = TAILQ_FIRST(&shaker->given[SHAKE_BEGUN]);
-    struct vxc_shake *member = TAILQ_FIRST(&shaker->given[SHAKE_MEMBER]);
-    struct vxc_shake *client = TAILQ_FIRST(&shaker->given[SHAKE_CLIENT]);
+    struct vxc_handshake *begun = TAILQ_FIRST(&shaker->given[HANDSHAKE_BEGUN]);
+    struct vxc_handshake *member = TAILQ_FIRST(&shaker->given[HANDSHAKE_MEMBER]);
+    struct vxc_handshake *client = TAILQ_FIRST(&shaker->given[HANDSHAKE_CLIENT]);
 
     if (begun != NULL && !(VXC_PLANTED(handshake_queued_twice) && client != NULL)) {
         return begun;
@@ -59,8 +59,8 @@ static struct vxc_shake *choose(struct vxc_shaker *shaker)
 
 static void *run(void *data)
 {
-    struct vxc_shaker *shaker = data;
-    struct vxc_shake *shake;
+    struct vxc_handshake_worker *shaker = data;
+    struct vxc_handshake *shake;
 
     (void)pthread_setname_np(pthread_self(), "vxc-tls"); /* for people who look at threads */
     (void)pthread_mutex_lock(&shaker->lock);
@@ -85,18 +85,18 @@ static void *run(void *data)
 /* ---- the loop ---- */
 
 /* Gives the thread as many steps of this priority as it may have. */
-static void give(struct vxc_shaker *shaker, enum vxc_shake_priority priority)
+static void give(struct vxc_handshake_worker *shaker, enum vxc_handshake_priority priority)
 {
     struct shakes *waiting = &shaker->waiting[priority];
-    struct vxc_shake *shake;
+    struct vxc_handshake *shake;
 
     while (shaker->working[priority] < VXC_TLS_JOBS_MAX && (shake = TAILQ_FIRST(waiting)) != NULL) {
         TAILQ_REMOVE(waiting, shake, link);
-        shake->place = SHAKE_IDLE;
+        shake->place = HANDSHAKE_IDLE;
         if (!shaker->hooks.on_begin(shaker->hooks.data, shake)) {
             continue;
         }
-        shake->place = SHAKE_WORKS;
+        shake->place = HANDSHAKE_WORKS;
         shaker->working[priority]++;
         (void)pthread_mutex_lock(&shaker->lock);
         shake->is_taken = false;
@@ -107,7 +107,7 @@ static void give(struct vxc_shaker *shaker, enum vxc_shake_priority priority)
 }
 
 /* Takes a step back from the thread. False: it is running or done. */
-static bool recall(struct vxc_shaker *shaker, struct vxc_shake *shake)
+static bool recall(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
 {
     (void)pthread_mutex_lock(&shaker->lock);
     const bool is_recalled = !shake->is_taken && !VXC_PLANTED(handshake_of_closed_connection);
@@ -125,8 +125,8 @@ static bool recall(struct vxc_shaker *shaker, struct vxc_shake *shake)
 
 static void on_back(uv_async_t *async)
 {
-    struct vxc_shaker *shaker = async->data;
-    struct vxc_shake *shake;
+    struct vxc_handshake_worker *shaker = async->data;
+    struct vxc_handshake *shake;
 
     for (;;) {
         (void)pthread_mutex_lock(&shaker->lock);
@@ -139,35 +139,35 @@ static void on_back(uv_async_t *async)
             break;
         }
         shaker->working[shake->priority]--;
-        shake->priority = SHAKE_BEGUN;
-        shake->place = SHAKE_IDLE;
+        shake->priority = HANDSHAKE_BEGUN;
+        shake->place = HANDSHAKE_IDLE;
         if (shake->conn == NULL) {
             free_shake(shake);
         } else {
             shaker->hooks.on_step(shaker->hooks.data, shake);
         }
     }
-    for (enum vxc_shake_priority priority = 0; priority < SHAKE_PRIORITIES; priority++) {
+    for (enum vxc_handshake_priority priority = 0; priority < HANDSHAKE_PRIORITIES; priority++) {
         give(shaker, priority);
     }
 }
 
-void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake)
+void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
 {
-    vxc_check(shake->place == SHAKE_IDLE);
-    shake->place = SHAKE_WAITS;
+    vxc_check(shake->place == HANDSHAKE_IDLE);
+    shake->place = HANDSHAKE_WAITS;
     TAILQ_INSERT_TAIL(&shaker->waiting[shake->priority], shake, link);
     /* From the loop, never from inside the call: the connection may be closed by it. */
     (void)uv_async_send(&shaker->back);
 }
 
-void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake)
+void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
 {
     shake->conn = NULL;
-    if (shake->place == SHAKE_WORKS && !recall(shaker, shake)) {
+    if (shake->place == HANDSHAKE_WORKS && !recall(shaker, shake)) {
         return;
     }
-    if (shake->place == SHAKE_WAITS) {
+    if (shake->place == HANDSHAKE_WAITS) {
         TAILQ_REMOVE(&shaker->waiting[shake->priority], shake, link);
     }
     free_shake(shake);
@@ -175,17 +175,17 @@ void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake)
 
 /* ---- birth and death ---- */
 
-int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks, struct vxc_shaker **out,
-                     struct vxc_error *err)
+int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
+                               struct vxc_handshake_worker **out, struct vxc_error *err)
 {
-    struct vxc_shaker *shaker = vxc_calloc(1, sizeof *shaker);
+    struct vxc_handshake_worker *shaker = vxc_calloc(1, sizeof *shaker);
     int rv;
 
     if (shaker == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
     shaker->hooks = *hooks;
-    for (size_t i = 0; i < SHAKE_PRIORITIES; i++) {
+    for (size_t i = 0; i < HANDSHAKE_PRIORITIES; i++) {
         TAILQ_INIT(&shaker->waiting[i]);
         TAILQ_INIT(&shaker->given[i]);
     }
@@ -206,12 +206,12 @@ int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks, stru
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct vxc_shaker *shaker = handle->data;
+    struct vxc_handshake_worker *shaker = handle->data;
 
     shaker->hooks.on_closed(shaker->hooks.data);
 }
 
-void vxc_shaker_end(struct vxc_shaker *shaker)
+void vxc_handshake_worker_end(struct vxc_handshake_worker *shaker)
 {
     (void)pthread_mutex_lock(&shaker->lock);
     shaker->ends = true;
@@ -223,7 +223,7 @@ void vxc_shaker_end(struct vxc_shaker *shaker)
 
 static void free_all(struct shakes *list)
 {
-    struct vxc_shake *shake;
+    struct vxc_handshake *shake;
 
     while ((shake = TAILQ_FIRST(list)) != NULL) {
         TAILQ_REMOVE(list, shake, link);
@@ -231,7 +231,7 @@ static void free_all(struct shakes *list)
     }
 }
 
-void vxc_shaker_free(struct vxc_shaker *shaker)
+void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker)
 {
     if (shaker != NULL) {
         free_all(&shaker->done); /* their connections have closed */

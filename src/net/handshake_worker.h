@@ -20,49 +20,54 @@
 #include <uv.h>
 
 struct vxc_conn;
-struct vxc_shaker;
+struct vxc_handshake_worker;
 
-enum vxc_shake_place { SHAKE_IDLE, SHAKE_WAITS, SHAKE_WORKS };
+enum vxc_handshake_place { HANDSHAKE_IDLE, HANDSHAKE_WAITS, HANDSHAKE_WORKS };
 
-enum vxc_shake_priority { SHAKE_BEGUN, SHAKE_MEMBER, SHAKE_CLIENT, SHAKE_PRIORITIES };
+enum vxc_handshake_priority {
+    HANDSHAKE_BEGUN,
+    HANDSHAKE_MEMBER,
+    HANDSHAKE_CLIENT,
+    HANDSHAKE_PRIORITIES
+};
 
-struct vxc_shake {
-    TAILQ_ENTRY(vxc_shake) link;
-    enum vxc_shake_place place;
-    struct vxc_conn *conn;            /* NULL: it has gone, and nobody wants to know */
-    enum vxc_shake_priority priority; /* may change only while it is idle */
-    bool is_taken;                    /* the thread has started this step; under the lock */
-    uint64_t queued_ms;               /* when this step was added */
-    bool is_refused;                  /* by an alert in the clear */
-    unsigned steps;                   /* that were taken … */
-    size_t size;                      /* … and the bytes that they were given */
+struct vxc_handshake {
+    TAILQ_ENTRY(vxc_handshake) link;
+    enum vxc_handshake_place place;
+    struct vxc_conn *conn;                /* NULL: it has gone, and nobody wants to know */
+    enum vxc_handshake_priority priority; /* may change only while it is idle */
+    bool is_taken;                        /* the thread has started this step; under the lock */
+    uint64_t queued_ms;                   /* when this step was added */
+    bool is_refused;                      /* by an alert in the clear */
+    unsigned steps;                       /* that were taken … */
+    size_t size;                          /* … and the bytes that they were given */
     /* the thread's while it works: */
     struct vxc_tls_stream *stream; /* NULL until the first step */
     struct vxc_buffer in;
     size_t used; /* of `in` */
     struct vxc_buffer out;
-    int code; /* of vxc_tls_shake() */
+    int code; /* of vxc_tls_handshake() */
     struct vxc_error err;
 };
 
-struct vxc_shaker_hooks {
+struct vxc_handshake_worker_hooks {
     void *data;
     /* A step is about to go to the thread; false: the connection is closed instead. */
-    bool (*on_begin)(void *data, struct vxc_shake *shake);
-    void (*on_step)(void *data, struct vxc_shake *shake); /* it is done */
-    void (*on_closed)(void *data); /* after vxc_shaker_end(); it may be freed now */
+    bool (*on_begin)(void *data, struct vxc_handshake *shake);
+    void (*on_step)(void *data, struct vxc_handshake *shake); /* it is done */
+    void (*on_closed)(void *data); /* after vxc_handshake_worker_end(); it may be freed now */
 };
 
 /* Starts the thread. VXC_ENOMEM, VXC_EIO. */
-int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks,
-                     struct vxc_shaker **shaker, struct vxc_error *err);
+int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
+                               struct vxc_handshake_worker **shaker, struct vxc_error *err);
 /* Ends the thread. */
-void vxc_shaker_end(struct vxc_shaker *shaker);
-void vxc_shaker_free(struct vxc_shaker *shaker); /* NULL is fine */
+void vxc_handshake_worker_end(struct vxc_handshake_worker *shaker);
+void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker); /* NULL is fine */
 
 /* The next step, with what is in shake->in. */
-void vxc_shaker_add(struct vxc_shaker *shaker, struct vxc_shake *shake);
+void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
 /* The connection has gone: frees the shake, at once or when the thread gives it back. */
-void vxc_shaker_drop(struct vxc_shaker *shaker, struct vxc_shake *shake);
+void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
 
 #endif

@@ -65,7 +65,7 @@ static void refuse_clear(struct vxc_conn *conn, struct vxc_slice all)
 /* What is whole of `pending` goes to the thread, if it has nothing of this connection. */
 static void take_step(struct vxc_conn *conn)
 {
-    struct vxc_shake *shake = conn->shake;
+    struct vxc_handshake *shake = conn->shake;
     const size_t whole = vxc_tls_whole_records(vxc_buffer_slice(&conn->pending));
     const bool begins = conn->place == PLACE_DIALED && shake->steps == 0;
 
@@ -73,7 +73,7 @@ static void take_step(struct vxc_conn *conn)
         vxc_conn_abort(conn, VXC_ETOOBIG, "TLS handshake exceeds the size limit");
         return;
     }
-    if (shake->place != SHAKE_IDLE || (whole == 0 && !begins)) {
+    if (shake->place != HANDSHAKE_IDLE || (whole == 0 && !begins)) {
         return;
     }
     if (shake->steps == VXC_TLS_HANDSHAKE_STEPS_MAX) {
@@ -91,16 +91,17 @@ static void take_step(struct vxc_conn *conn)
     }
     shake->size += whole;
     if (shake->steps == 0 && !begins) {
-        shake->priority =
-            vxc_tls_claims_membership(vxc_buffer_slice(&shake->in)) ? SHAKE_MEMBER : SHAKE_CLIENT;
+        shake->priority = vxc_tls_claims_membership(vxc_buffer_slice(&shake->in))
+                              ? HANDSHAKE_MEMBER
+                              : HANDSHAKE_CLIENT;
     }
     shake->queued_ms = vxc_loop_now_ms(conn->listener->loop);
-    vxc_shaker_add(conn->listener->tls.shaker, shake);
+    vxc_handshake_worker_add(conn->listener->tls.shaker, shake);
 }
 
 bool vxc_secure_is_queued(const struct vxc_conn *conn)
 {
-    return conn->shake != NULL && conn->shake->place != SHAKE_IDLE &&
+    return conn->shake != NULL && conn->shake->place != HANDSHAKE_IDLE &&
            !VXC_PLANTED(handshake_times_out_in_queue);
 }
 
@@ -116,7 +117,7 @@ static void begin_shake(struct vxc_conn *conn)
     take_step(conn);
 }
 
-static bool on_begin(void *data, struct vxc_shake *shake)
+static bool on_begin(void *data, struct vxc_handshake *shake)
 {
     struct vxc_listener *l = data;
     struct vxc_conn *conn = shake->conn;
@@ -174,7 +175,7 @@ static void open_all(struct vxc_conn *conn, struct vxc_slice in)
 static void finish_shake(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
-    struct vxc_shake *shake = conn->shake;
+    struct vxc_handshake *shake = conn->shake;
     const size_t left = shake->in.size - shake->used;
     struct vxc_slice rest = vxc_slice(l->tls.sealed, left + conn->pending.size);
 
@@ -188,7 +189,7 @@ static void finish_shake(struct vxc_conn *conn)
     conn->tls = shake->stream;
     shake->stream = NULL;
     conn->shake = NULL;
-    vxc_shaker_drop(l->tls.shaker, shake);
+    vxc_handshake_worker_drop(l->tls.shaker, shake);
     conn->channel = CHANNEL_SEALED;
     if (conn->place == PLACE_DIALED) {
         vxc_dial_open(conn);
@@ -201,7 +202,7 @@ static void finish_shake(struct vxc_conn *conn)
     }
 }
 
-static void on_step(void *data, struct vxc_shake *shake)
+static void on_step(void *data, struct vxc_handshake *shake)
 {
     struct vxc_conn *conn = shake->conn;
     const bool sent = send_step(conn, vxc_buffer_slice(&shake->out));
@@ -365,7 +366,7 @@ void vxc_secure_leave(struct vxc_conn *conn)
         if (conn->place == PLACE_DIALED && conn->listener->tls.takes_clear && speaks_no_tls(conn)) {
             call_clear_next(conn);
         }
-        vxc_shaker_drop(conn->listener->tls.shaker, conn->shake);
+        vxc_handshake_worker_drop(conn->listener->tls.shaker, conn->shake);
         conn->shake = NULL;
     }
 }
@@ -393,7 +394,7 @@ static void on_closed(void *data)
 
 static int start(struct vxc_listener *l, struct vxc_error *err)
 {
-    const struct vxc_shaker_hooks hooks = {
+    const struct vxc_handshake_worker_hooks hooks = {
         .data = l, .on_begin = on_begin, .on_step = on_step, .on_closed = on_closed};
     int rv;
 
@@ -401,7 +402,7 @@ static int start(struct vxc_listener *l, struct vxc_error *err)
     if (l->tls.sealed == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
-    rv = vxc_shaker_start(vxc_loop_handle(l->loop), &hooks, &l->tls.shaker, err);
+    rv = vxc_handshake_worker_start(vxc_loop_handle(l->loop), &hooks, &l->tls.shaker, err);
     if (rv != 0) {
         vxc_free(l->tls.sealed);
         l->tls.sealed = NULL;
@@ -438,13 +439,13 @@ uint32_t vxc_listener_clear_count(const struct vxc_listener *l, const char **las
 void vxc_secure_end(struct vxc_listener *l)
 {
     if (l->tls.shaker != NULL) {
-        vxc_shaker_end(l->tls.shaker);
+        vxc_handshake_worker_end(l->tls.shaker);
     }
 }
 
 void vxc_secure_free(struct vxc_listener *l)
 {
-    vxc_shaker_free(l->tls.shaker);
+    vxc_handshake_worker_free(l->tls.shaker);
     vxc_free(l->tls.sealed);
     vxc_buffer_free(&l->tls.sealing);
 }

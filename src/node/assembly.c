@@ -256,10 +256,10 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .on_event = on_event,
         .on_role = on_role,
         .on_reads = on_reads,
-        .on_image_wanted = vxc_node_on_image_wanted,
+        .on_image_wanted = vxc_node_on_snapshot_wanted,
         .on_install = vxc_node_on_install,
         .on_discard = vxc_node_on_discard,
-        .on_damaged = vxc_node_on_damaged,
+        .on_damaged = vxc_node_on_corrupt_state,
         .on_failover = on_failover,
         .budget = &n->budget,
     };
@@ -284,8 +284,8 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
 void vxc_node_attach_replica(struct vxc_node *n)
 {
     vxc_node_forget_discarded_state(n);
-    vxc_snapshots_attach(n->snapshots, n->replica, n->fsm, n->store);
-    vxc_supply_set_replica(n->supply, n->replica, n->fsm, n->store, n->log);
+    vxc_snapshot_jobs_attach(n->snapshots, n->replica, n->fsm, n->store);
+    vxc_snapshot_sender_set_replica(n->supply, n->replica, n->fsm, n->store, n->log);
     vxc_cluster_set_replica(n->cluster, n->replica, n->fsm);
 }
 
@@ -398,7 +398,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .clock = n->clock,
         .logger = &n->logger,
         .data = n,
-        .on_image_message = vxc_node_on_image_message,
+        .on_image_message = vxc_node_on_snapshot_message,
         .on_places = keep_places,
         .read_founders = read_founders,
         .kept = &kept,

@@ -124,7 +124,7 @@ void vxc_node_free(struct vxc_node *n)
     vxc_pipe_guard_begin(&guard);
     vxc_mailbox_close(n->mailbox); /* what was posted until now is still done */
     vxc_backups_free(n->backups);
-    vxc_snapshots_cancel(n->snapshots);
+    vxc_snapshot_jobs_cancel(n->snapshots);
     vxc_node_close_transfers(n); /* a supply holds the log of the replica */
     vxc_health_end(n);
     if (vxc_node_has_replica(n)) {
@@ -150,7 +150,7 @@ void vxc_node_free(struct vxc_node *n)
         vxc_identity_remove_endpoint(&n->identity);
     }
     vxc_gateway_free(n->gateway);
-    vxc_snapshots_free(n->snapshots); /* its thread reads the store */
+    vxc_snapshot_jobs_free(n->snapshots); /* its thread reads the store */
     vxc_node_close_storage(n);
     vxc_identity_close(&n->identity, clean);
     vxc_secret_free(&n->secret);

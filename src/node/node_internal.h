@@ -59,7 +59,7 @@ struct vxc_start {
 };
 
 /* Why the state has to be repaired. */
-struct vxc_damage {
+struct vxc_corruption_report {
     bool is_in_state;            /* opening failed because of the state alone */
     bool is_missing;             /* there was no state at all */
     struct vxc_error divergence; /* the majority has another digest; code 0 = it does not */
@@ -72,7 +72,7 @@ struct vxc_node {
     struct vxc_founding founding;
     struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
     struct vxc_installer installer;
-    struct vxc_damage damage;
+    struct vxc_corruption_report damage;
     struct vxc_config options; /* the complete configuration; it owns its texts */
     struct vxc_logger logger;
     const struct vxc_clock *clock;
@@ -89,7 +89,7 @@ struct vxc_node {
     struct vxc_table *table;
     struct vxc_fsm *fsm;
     struct vxc_replica *replica;
-    struct vxc_snapshots *snapshots;
+    struct vxc_snapshot_jobs *snapshots;
     struct vxc_gateway *gateway;
     struct vxc_listener *listener;
     uint64_t endpoint_retry_ms; /* when to write DIR/endpoint again; 0 = not needed */
@@ -125,7 +125,7 @@ struct vxc_node {
     struct vxc_known_answers known_answers;
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
-    struct vxc_supply *supply;              /* images for peers */
+    struct vxc_snapshot_sender *supply;     /* images for peers */
     struct vxc_fetch *fetch;                /* an image of a peer for us */
     uint64_t lost_writes_retry_ms;          /* 0 = the last attempt to save them succeeded */
     struct vxc_corruption corruption;
@@ -253,7 +253,7 @@ int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
 bool vxc_node_has_discarded_state(const struct vxc_node *node);
 void vxc_node_forget_discarded_state(const struct vxc_node *node);
 /* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
-bool vxc_node_discard_damaged(struct vxc_node *node);
+bool vxc_node_discard_corrupt(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */
 int vxc_node_move_state_aside(struct vxc_node *node, struct vxc_error *err);
 

@@ -81,8 +81,8 @@ UNREACHABLE(bool vxc_tls_context_is_due(const struct vxc_tls_context *c))
 UNREACHABLE(bool vxc_tls_context_is_private(const struct vxc_tls_context *c))
 UNREACHABLE(int vxc_tls_stream_create(const struct vxc_tls_context *c, const char *name,
                                       struct vxc_tls_stream **s, struct vxc_error *err))
-UNREACHABLE(int vxc_tls_shake(struct vxc_tls_stream *s, struct vxc_slice *in,
-                              struct vxc_buffer *out, struct vxc_error *err))
+UNREACHABLE(int vxc_tls_handshake(struct vxc_tls_stream *s, struct vxc_slice *in,
+                                  struct vxc_buffer *out, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_open(struct vxc_tls_stream *s, struct vxc_slice *in, void *out,
                              size_t capacity, size_t *size, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_seal(struct vxc_tls_stream *s, struct vxc_slice in, struct vxc_buffer *out,

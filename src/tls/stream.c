@@ -328,8 +328,8 @@ static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
     return vxc_error_set(err, VXC_EPROTO, "TLS: %s", vxc_tls_reason());
 }
 
-int vxc_tls_shake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
-                  struct vxc_error *err)
+int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
+                      struct vxc_error *err)
 {
     int done;
     int rv = 0;

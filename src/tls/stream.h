@@ -33,8 +33,8 @@ void vxc_tls_stream_free(struct vxc_tls_stream *stream); /* NULL is fine */
 /* The next step of the handshake. Takes what it needs from the front of *in, and appends to `out`
  * what is to be sent in any case. 0: it is done, and what is left of *in is for vxc_tls_open().
  * VXC_EBUSY: more has to come; VXC_EPROTO: the text says why there will be none; VXC_ENOMEM. */
-int vxc_tls_shake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
-                  struct vxc_error *err);
+int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
+                      struct vxc_error *err);
 
 /* Opens what arrived. Takes bytes from the front of *in and puts at most `room` at `to`. Fewer than
  * `room`: all of *in was taken, and no more comes of it. The stream keeps an unfinished record.

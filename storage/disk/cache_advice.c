@@ -14,7 +14,7 @@ enum {
 
 static bool is_cached(uintptr_t at, size_t size, size_t page_size)
 {
-    unsigned char pages[VXC_PREFETCH_REQUEST_BYTES_MAX / PAGE_BYTES_MIN];
+    unsigned char pages[VXC_CACHE_ADVICE_BYTES_MAX / PAGE_BYTES_MIN];
     unsigned all = 1;
 
     if (mincore((void *)at, size, pages) != 0) {
@@ -35,21 +35,21 @@ static void request(uintptr_t at, size_t size)
     }
 }
 
-void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size)
+void vxc_cache_advice_will_need(int fd, uint64_t offset, uint64_t size)
 {
     for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in request() */
         (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(size - done), POSIX_FADV_WILLNEED);
     }
 }
 
-void vxc_prefetch(const void *address, size_t size)
+void vxc_cache_advice_will_need_mapped(const void *address, size_t size)
 {
     const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
     const uintptr_t end = (uintptr_t)address + size;
 
     for (uintptr_t at = (uintptr_t)address & ~(page_size - 1); at < end;
-         at += VXC_PREFETCH_REQUEST_BYTES_MAX) {
-        const size_t part = (size_t)vxc_min_u64(end - at, VXC_PREFETCH_REQUEST_BYTES_MAX);
+         at += VXC_CACHE_ADVICE_BYTES_MAX) {
+        const size_t part = (size_t)vxc_min_u64(end - at, VXC_CACHE_ADVICE_BYTES_MAX);
 
         if (!is_cached(at, part, page_size)) {
             request(at, part);

@@ -6,10 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { VXC_PREFETCH_REQUEST_BYTES_MAX = 1024 * 1024 }; /* larger requests are no faster */
+enum { VXC_CACHE_ADVICE_BYTES_MAX = 1024 * 1024 }; /* larger requests are no faster */
 
 /* Starts to read the uncached pages of a range, in large requests. */
-void vxc_prefetch(const void *address, size_t size);
-void vxc_prefetch_file(int fd, uint64_t offset, uint64_t size);
+void vxc_cache_advice_will_need_mapped(const void *address, size_t size);
+void vxc_cache_advice_will_need(int fd, uint64_t offset, uint64_t size);
 
 #endif

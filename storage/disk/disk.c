@@ -344,7 +344,7 @@ bool vxc_disk_writes_elsewhere(const char *path)
     }
 }
 
-int vxc_disk_sync_folder(int folder)
+int vxc_disk_sync_directory(int folder)
 {
     /* Some file systems cannot fsync a folder (EINVAL) and need none. */
     if (fsync(folder) != 0 && errno != EINVAL) {
@@ -368,12 +368,12 @@ static int sync_parent(const char *path)
     if (fd < 0) {
         return vxc_error_from_errno(errno);
     }
-    rv = vxc_disk_sync_folder(fd);
+    rv = vxc_disk_sync_directory(fd);
     (void)close(fd); /* opened for reading: nothing can be lost */
     return rv;
 }
 
-int vxc_disk_open_folder(const char *path, bool create, int *folder)
+int vxc_disk_open_directory(const char *path, bool create, int *folder)
 {
     const bool made = create && mkdir(path, 0700) == 0;
     int rv = 0;

@@ -91,10 +91,10 @@ void vxc_disk_write_in_place(int folder);
 bool vxc_disk_writes_elsewhere(const char *path);
 
 /* Makes the names in a folder durable. */
-int vxc_disk_sync_folder(int folder);
+int vxc_disk_sync_directory(int folder);
 
 /* Opens the folder `path`. With `create` an absent one is made: mode 0700, durable in its parent.
  * On failure a new folder is removed again. */
-int vxc_disk_open_folder(const char *path, bool create, int *folder);
+int vxc_disk_open_directory(const char *path, bool create, int *folder);
 
 #endif

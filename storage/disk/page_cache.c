@@ -207,7 +207,7 @@ void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, 
     if (w->pages == NULL || find_uncached(w, pages_of(w, address, size),
                                           need == VXC_CACHE_MAY_USE ? current_step(w) : AWAITED,
                                           need == VXC_CACHE_USE_ONCE ? set_page : add_page) > 0) {
-        vxc_prefetch(address, size);
+        vxc_cache_advice_will_need_mapped(address, size);
     }
 }
 

@@ -57,7 +57,7 @@ enum vxc_cache_need {
     VXC_CACHE_USE_ONCE, /* the same, but they are then dropped even if there is spare memory */
 };
 
-/* vxc_prefetch(), and adds the pages that it reads. */
+/* vxc_cache_advice_will_need_mapped(), and adds the pages that it reads. */
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
                                enum vxc_cache_need need);
 /* The same with VXC_CACHE_WILL_USE, for a range with gaps. A gap between cached pages would be a

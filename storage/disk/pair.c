@@ -191,7 +191,7 @@ static int both_overwrite(struct vxc_pair *pair, const void *bytes)
 
 static int sync_names(const struct vxc_pair *pair, int folder, struct vxc_error *err)
 {
-    const int rv = vxc_disk_sync_folder(folder);
+    const int rv = vxc_disk_sync_directory(folder);
 
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "fsync the directory of %s and %s: %s", pair->name[0],

@@ -89,7 +89,7 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
         const uint64_t size = (next->page + next->count - first) * file->page_size;
 
         if (end > first && (gap > vxc_min_u64(file->credit_bytes, VXC_SWEEP_GAP_BYTES_MAX) ||
-                            size > VXC_PREFETCH_REQUEST_BYTES_MAX)) {
+                            size > VXC_CACHE_ADVICE_BYTES_MAX)) {
             break;
         }
         file->credit_bytes -= gap;

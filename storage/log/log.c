@@ -295,8 +295,8 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
 
 static void log_free(struct vxc_log *log)
 {
-    log_prefetch_deinit(log);
-    vxc_log_keeper_free(log->keeper);
+    log_background_read_deinit(log);
+    vxc_segment_worker_free(log->keeper);
     if (log->device != NULL) {
         log->device->free(log->device);
     }
@@ -333,7 +333,7 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
         rv = log_spare_prepare_now(log, err);
     }
     if (rv == 0) {
-        log->keeper = vxc_log_keeper_create(log->device->event_fd);
+        log->keeper = vxc_segment_worker_create(log->device->event_fd);
         if (log->keeper == NULL) {
             return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread for the Raft log",
                                  log->path);
@@ -352,7 +352,7 @@ static int open_once(const char *path, const struct vxc_log_options *options,
     if (log == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", path);
     }
-    rv = vxc_disk_open_folder(path, !log->read_only, &log->folder);
+    rv = vxc_disk_open_directory(path, !log->read_only, &log->folder);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "%s: %s", path, strerror(errno));
         goto free_log;

@@ -138,7 +138,7 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
 /* Whether vxc_log_get() can return this entry without waiting for the disk. If not, it is read in
  * the background with the entries after it, and vxc_log_fd() becomes readable when that is done.
  * Also true if the background read is impossible or has failed. */
-bool vxc_log_prefetch(struct vxc_log *log, uint64_t index);
+bool vxc_log_background_read(struct vxc_log *log, uint64_t index);
 
 /* Payloads up to `index` need not stay in memory once they are durable. */
 void vxc_log_release(struct vxc_log *log, uint64_t index);

@@ -32,8 +32,8 @@ struct window {
     uint8_t *bytes; /* NULL: the read has failed */
 };
 
-struct log_prefetch {
-    struct vxc_log_keeper *reader;
+struct log_background_read {
+    struct vxc_segment_worker *reader;
     struct window windows[WINDOWS];
     uint64_t calls;
     uint64_t idle_calls, idle_since_ms;
@@ -99,7 +99,7 @@ static void plan_window(const struct vxc_log *log, uint64_t index, struct window
 }
 
 /* The window that a sequential reader has just finished, or else the least recently used one. */
-static struct window *reusable_window(struct log_prefetch *p, uint64_t index)
+static struct window *reusable_window(struct log_background_read *p, uint64_t index)
 {
     struct window *oldest = NULL;
 
@@ -119,17 +119,17 @@ static bool start_prefetch(struct vxc_log *log)
 {
     log->prefetch = vxc_calloc(1, sizeof *log->prefetch);
     if (log->prefetch != NULL) {
-        log->prefetch->reader = vxc_log_keeper_create(log->device->event_fd);
+        log->prefetch->reader = vxc_segment_worker_create(log->device->event_fd);
         if (log->prefetch->reader == NULL) {
-            log_prefetch_deinit(log);
+            log_background_read_deinit(log);
         }
     }
     return log->prefetch != NULL;
 }
 
-bool vxc_log_prefetch(struct vxc_log *log, uint64_t index)
+bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
 {
-    struct log_prefetch *p;
+    struct log_background_read *p;
     struct window *w;
 
     if (log->read_only || index < log->first_index || index > log->durable_index ||
@@ -141,13 +141,13 @@ bool vxc_log_prefetch(struct vxc_log *log, uint64_t index)
     for (w = p->windows; w < p->windows + WINDOWS; w++) {
         if (w->first_index <= index && index < w->end_index) {
             if (w->is_reading) {
-                vxc_log_keeper_collect(p->reader);
+                vxc_segment_worker_collect(p->reader);
             }
             w->used = p->calls;
             return !w->is_reading;
         }
     }
-    vxc_log_keeper_collect(p->reader);
+    vxc_segment_worker_collect(p->reader);
     w = reusable_window(p, index);
     if (w == NULL) {
         return false;
@@ -156,15 +156,15 @@ bool vxc_log_prefetch(struct vxc_log *log, uint64_t index)
     w->job = (struct vxc_log_job){.run = read_window, .done = window_is_read, .data = w};
     w->used = p->calls;
     w->is_reading = true;
-    vxc_log_keeper_submit(p->reader, &w->job);
+    vxc_segment_worker_submit(p->reader, &w->job);
     if (log->device->event_fd < 0) { /* there is no thread */
-        vxc_log_keeper_collect(p->reader);
+        vxc_segment_worker_collect(p->reader);
     }
     return !w->is_reading;
 }
 
-const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, uint64_t offset,
-                                 size_t size)
+const uint8_t *log_background_read_find(const struct vxc_log *log, uint64_t segment,
+                                        uint64_t offset, size_t size)
 {
     for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
         const struct window *w = &log->prefetch->windows[i];
@@ -177,16 +177,16 @@ const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, ui
     return NULL;
 }
 
-void log_prefetch_reset(struct vxc_log *log)
+void log_background_read_reset(struct vxc_log *log)
 {
     for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
         log->prefetch->windows[i].first_index = log->prefetch->windows[i].end_index = 0;
     }
 }
 
-void log_prefetch_expire(struct vxc_log *log, uint64_t now_ms)
+void log_background_read_expire(struct vxc_log *log, uint64_t now_ms)
 {
-    struct log_prefetch *p = log->prefetch;
+    struct log_background_read *p = log->prefetch;
 
     if (p == NULL) {
         return;
@@ -198,21 +198,21 @@ void log_prefetch_expire(struct vxc_log *log, uint64_t now_ms)
     if (now_ms - p->idle_since_ms < WINDOW_IDLE_MS) {
         return;
     }
-    vxc_log_keeper_collect(p->reader);
+    vxc_segment_worker_collect(p->reader);
     for (size_t i = 0; i < WINDOWS; i++) {
         if (p->windows[i].is_reading) {
             return;
         }
     }
-    log_prefetch_deinit(log);
+    log_background_read_deinit(log);
 }
 
-void log_prefetch_deinit(struct vxc_log *log)
+void log_background_read_deinit(struct vxc_log *log)
 {
     if (log->prefetch == NULL) {
         return;
     }
-    vxc_log_keeper_free(log->prefetch->reader);
+    vxc_segment_worker_free(log->prefetch->reader);
     for (size_t i = 0; i < WINDOWS; i++) {
         vxc_disk_memory_free(log->prefetch->windows[i].bytes);
     }

@@ -136,7 +136,7 @@ struct vxc_log {
     char *path;
     int folder;
     struct vxc_log_device *device;
-    struct vxc_log_keeper *keeper;
+    struct vxc_segment_worker *keeper;
     /* settings */
     bool read_only, may_omit_trailing;
     uint64_t segment_size_first, segment_size_max;
@@ -194,7 +194,7 @@ struct vxc_log {
     uint64_t retry_us; /* then the next try is at this time */
     uint64_t wanted_size; /* of the spare, when a unit needs more than it has */
     struct log_reader reader;
-    struct log_prefetch *prefetch; /* NULL while nothing is prefetched */
+    struct log_background_read *prefetch; /* NULL while nothing is prefetched */
     /* idle */
     uint64_t idle_sequence; /* next_sequence when vxc_log_idle last looked */
     uint64_t idle_since_ms;
@@ -303,12 +303,12 @@ void log_read_deinit(struct vxc_log *log);
 
 /* ---- log_background_read.c ---- */
 /* These bytes of a segment, if a window has them; else NULL. */
-const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, uint64_t offset,
-                                 size_t size);
-void log_prefetch_reset(struct vxc_log *log); /* invalidates all windows */
+const uint8_t *log_background_read_find(const struct vxc_log *log, uint64_t segment,
+                                        uint64_t offset, size_t size);
+void log_background_read_reset(struct vxc_log *log); /* invalidates all windows */
 /* Releases the windows and the thread once they are unused. */
-void log_prefetch_expire(struct vxc_log *log, uint64_t now_ms);
-void log_prefetch_deinit(struct vxc_log *log);
+void log_background_read_expire(struct vxc_log *log, uint64_t now_ms);
+void log_background_read_deinit(struct vxc_log *log);
 
 /* ---- log_recover.c ---- */
 int log_recover(struct vxc_log *log, struct vxc_error *err);

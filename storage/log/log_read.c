@@ -40,7 +40,7 @@ static void close_segment(struct log_reader *r)
 void log_read_reset(struct vxc_log *log)
 {
     close_segment(&log->reader); /* or a removed segment would keep its disk space */
-    log_prefetch_reset(log);
+    log_background_read_reset(log);
 }
 
 void log_read_deinit(struct vxc_log *log)
@@ -86,7 +86,7 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
 {
     struct log_reader *r = &log->reader;
     size_t wanted = size > LOG_READ_WINDOW ? (size_t)vxc_disk_round_up(size) : LOG_READ_WINDOW;
-    const uint8_t *prefetched = log_prefetch_find(log, segment->number, offset, size);
+    const uint8_t *prefetched = log_background_read_find(log, segment->number, offset, size);
 
     if (r->window_size > 0 && offset >= r->window_offset &&
         offset + size <= r->window_offset + r->window_size) {

@@ -639,7 +639,7 @@ static int cut_segments(struct scan *s, size_t keep)
             return io_error(s, name, "unlink", vxc_error_from_errno(errno));
         }
     }
-    if (vxc_disk_sync_folder(log->folder) != 0) {
+    if (vxc_disk_sync_directory(log->folder) != 0) {
         return io_error(s, "", "fsync directory", VXC_EIO);
     }
     return 0;

@@ -22,7 +22,7 @@ void log_job_submit(struct vxc_log *log, struct vxc_log_job *job)
 {
     log->jobs++;
     job->data = log;
-    vxc_log_keeper_submit(log->keeper, job);
+    vxc_segment_worker_submit(log->keeper, job);
 }
 
 bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what)
@@ -85,7 +85,7 @@ static int activate(struct log_segment *segment, const char **step)
 
     if (rv == 0) {
         *step = "directory fsync";
-        rv = vxc_disk_sync_folder(log->folder);
+        rv = vxc_disk_sync_directory(log->folder);
     }
     if (rv == 0) { /* from now on a log without this segment is a damaged one */
         (void)pthread_mutex_lock(&log->base_mutex);
@@ -284,7 +284,7 @@ bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
     if (o.waiting <= o.room) {
         return false;
     }
-    vxc_log_keeper_collect(log->keeper);
+    vxc_segment_worker_collect(log->keeper);
     log_segment_upkeep(log);
     return !log_segment_no_space(log) && log->spare.state != SPARE_READY;
 }

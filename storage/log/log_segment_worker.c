@@ -12,7 +12,7 @@ struct job_list {
     struct vxc_log_job **end;
 };
 
-struct vxc_log_keeper {
+struct vxc_segment_worker {
     int event_fd;
     pthread_t thread;
     pthread_mutex_t mutex; /* guards all below */
@@ -50,7 +50,7 @@ static struct vxc_log_job *list_pop(struct job_list *list)
 
 static void *keeper_run(void *data)
 {
-    struct vxc_log_keeper *keeper = data;
+    struct vxc_segment_worker *keeper = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-segments"); /* for people who look at threads */
     (void)pthread_mutex_lock(&keeper->mutex);
@@ -73,9 +73,9 @@ static void *keeper_run(void *data)
     return NULL;
 }
 
-struct vxc_log_keeper *vxc_log_keeper_create(int event_fd)
+struct vxc_segment_worker *vxc_segment_worker_create(int event_fd)
 {
-    struct vxc_log_keeper *keeper = vxc_calloc(1, sizeof *keeper);
+    struct vxc_segment_worker *keeper = vxc_calloc(1, sizeof *keeper);
 
     if (keeper == NULL) {
         return NULL;
@@ -103,7 +103,7 @@ free_keeper:
     return NULL;
 }
 
-void vxc_log_keeper_submit(struct vxc_log_keeper *keeper, struct vxc_log_job *job)
+void vxc_segment_worker_submit(struct vxc_segment_worker *keeper, struct vxc_log_job *job)
 {
     if (keeper->event_fd < 0) {
         job->run(job);
@@ -116,7 +116,7 @@ void vxc_log_keeper_submit(struct vxc_log_keeper *keeper, struct vxc_log_job *jo
     (void)pthread_mutex_unlock(&keeper->mutex);
 }
 
-void vxc_log_keeper_collect(struct vxc_log_keeper *keeper)
+void vxc_segment_worker_collect(struct vxc_segment_worker *keeper)
 {
     for (;;) {
         struct vxc_log_job *job;
@@ -131,7 +131,7 @@ void vxc_log_keeper_collect(struct vxc_log_keeper *keeper)
     }
 }
 
-void vxc_log_keeper_free(struct vxc_log_keeper *keeper)
+void vxc_segment_worker_free(struct vxc_segment_worker *keeper)
 {
     if (keeper == NULL) {
         return;
@@ -143,7 +143,7 @@ void vxc_log_keeper_free(struct vxc_log_keeper *keeper)
         (void)pthread_mutex_unlock(&keeper->mutex);
         (void)pthread_join(keeper->thread, NULL);
     }
-    vxc_log_keeper_collect(keeper);
+    vxc_segment_worker_collect(keeper);
     (void)pthread_cond_destroy(&keeper->work);
     (void)pthread_mutex_destroy(&keeper->mutex);
     vxc_free(keeper);

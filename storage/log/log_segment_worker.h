@@ -8,24 +8,24 @@
 #ifndef VXC_STORAGE_LOG_LOG_SEGMENT_WORKER_H
 #define VXC_STORAGE_LOG_LOG_SEGMENT_WORKER_H
 
-struct vxc_log_keeper;
+struct vxc_segment_worker;
 
 struct vxc_log_job {
     void (*run)(struct vxc_log_job *job);  /* on the keeper's thread */
-    void (*done)(struct vxc_log_job *job); /* on the loop thread, from vxc_log_keeper_collect */
+    void (*done)(struct vxc_log_job *job); /* on the loop thread, from vxc_segment_worker_collect */
     void *data;                            /* for the caller */
     int rv;                                /* result, set by run */
     struct vxc_log_job *next;
 };
 
 /* event_fd (borrowed) is made readable when a job has finished; -1 = run jobs inside submit. */
-struct vxc_log_keeper *vxc_log_keeper_create(int event_fd);
-void vxc_log_keeper_submit(struct vxc_log_keeper *keeper, struct vxc_log_job *job);
+struct vxc_segment_worker *vxc_segment_worker_create(int event_fd);
+void vxc_segment_worker_submit(struct vxc_segment_worker *keeper, struct vxc_log_job *job);
 
 /* Calls done() of every finished job. */
-void vxc_log_keeper_collect(struct vxc_log_keeper *keeper);
+void vxc_segment_worker_collect(struct vxc_segment_worker *keeper);
 
 /* Runs what was submitted to its end, collects it, stops the thread. NULL is fine. */
-void vxc_log_keeper_free(struct vxc_log_keeper *keeper);
+void vxc_segment_worker_free(struct vxc_segment_worker *keeper);
 
 #endif

@@ -330,7 +330,7 @@ bool vxc_log_poll(struct vxc_log *log)
         eventfd_t count;
         (void)eventfd_read(log->device->event_fd, &count); /* nothing to read: nothing to clear */
     }
-    vxc_log_keeper_collect(log->keeper);
+    vxc_segment_worker_collect(log->keeper);
     collect_writes(log);
     moved = advance(log);
     log_issue(log);
@@ -427,7 +427,7 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
     if (log->read_only) {
         return UINT64_MAX;
     }
-    log_prefetch_expire(log, now_ms);
+    log_background_read_expire(log, now_ms);
     if (log->idle_sequence != log->next_sequence) {
         log->idle_sequence = log->next_sequence;
         log->idle_since_ms = now_ms;

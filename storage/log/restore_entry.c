@@ -37,15 +37,15 @@ static const uint8_t magic[8] = "VXCREST\n";
 
 /* ---- the record ---- */
 
-static bool has_token(const struct vxc_beginning *b)
+static bool has_token(const struct vxc_restore_entry *b)
 {
-    return b->entry.size >= sizeof b->token && b->entry.size <= VXC_BEGINNING_ENTRY_MAX &&
+    return b->entry.size >= sizeof b->token && b->entry.size <= VXC_RESTORE_ENTRY_ENTRY_MAX &&
            b->token_at <= b->entry.size - sizeof b->token;
 }
 
-int vxc_beginning_encode(const struct vxc_beginning *b, struct vxc_buffer *out)
+int vxc_restore_entry_encode(const struct vxc_restore_entry *b, struct vxc_buffer *out)
 {
-    uint8_t head[VXC_BEGINNING_HEAD_SIZE] = {0};
+    uint8_t head[VXC_RESTORE_ENTRY_HEAD_SIZE] = {0};
     uint32_t crc;
 
     if (!has_token(b)) {
@@ -71,11 +71,11 @@ int vxc_beginning_encode(const struct vxc_beginning *b, struct vxc_buffer *out)
     return 0;
 }
 
-int vxc_beginning_decode(struct vxc_slice bytes, struct vxc_beginning *b)
+int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *b)
 {
     const uint8_t *head = bytes.data;
 
-    if (bytes.size < VXC_BEGINNING_HEAD_SIZE || bytes.size > VXC_BEGINNING_SIZE_MAX ||
+    if (bytes.size < VXC_RESTORE_ENTRY_HEAD_SIZE || bytes.size > VXC_RESTORE_ENTRY_SIZE_MAX ||
         memcmp(head, magic, sizeof magic) != 0 ||
         vxc_load_u32(head + AT_CRC) != vxc_crc32(0, head + AT_VERSION, bytes.size - AT_VERSION)) {
         return VXC_ECORRUPT;
@@ -83,7 +83,7 @@ int vxc_beginning_decode(struct vxc_slice bytes, struct vxc_beginning *b)
     if (vxc_load_u16(head + AT_VERSION) != VERSION) {
         return VXC_EVERSION;
     }
-    *b = (struct vxc_beginning){
+    *b = (struct vxc_restore_entry){
         .index = vxc_load_u64(head + AT_INDEX),
         .term = vxc_load_u64(head + AT_TERM),
         .vote_term = vxc_load_u64(head + AT_VOTE_TERM),
@@ -91,7 +91,8 @@ int vxc_beginning_decode(struct vxc_slice bytes, struct vxc_beginning *b)
         .token = vxc_load_u64(head + AT_TOKEN),
         .started = (vxc_load_u16(head + AT_FLAGS) & FLAG_STARTED) != 0,
         .token_at = vxc_load_u32(head + AT_TOKEN_AT),
-        .entry = vxc_slice(head + VXC_BEGINNING_HEAD_SIZE, bytes.size - VXC_BEGINNING_HEAD_SIZE),
+        .entry =
+            vxc_slice(head + VXC_RESTORE_ENTRY_HEAD_SIZE, bytes.size - VXC_RESTORE_ENTRY_HEAD_SIZE),
     };
     return has_token(b) && b->entry.size == vxc_load_u32(head + AT_ENTRY_SIZE) ? 0 : VXC_ECORRUPT;
 }
@@ -100,13 +101,13 @@ int vxc_beginning_decode(struct vxc_slice bytes, struct vxc_beginning *b)
 
 static int failed(struct vxc_error *err, const char *data, const char *doing)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errno), "%s/" VXC_BEGINNING_FILE ": %s: %s",
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s/" VXC_RESTORE_ENTRY_FILE ": %s: %s",
                          data, doing, strerror(errno));
 }
 
 static int write_file(int folder, const char *data, struct vxc_slice bytes, struct vxc_error *err)
 {
-    static const char part[] = VXC_BEGINNING_FILE ".part";
+    static const char part[] = VXC_RESTORE_ENTRY_FILE ".part";
     int fd = openat(folder, part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rv = 0;
 
@@ -119,7 +120,7 @@ static int write_file(int folder, const char *data, struct vxc_slice bytes, stru
     if (close(fd) != 0 && rv == 0) {
         rv = failed(err, data, "write");
     }
-    if (rv == 0 && renameat(folder, part, folder, VXC_BEGINNING_FILE) != 0) {
+    if (rv == 0 && renameat(folder, part, folder, VXC_RESTORE_ENTRY_FILE) != 0) {
         rv = failed(err, data, "rename");
     }
     if (rv != 0) {
@@ -128,7 +129,8 @@ static int write_file(int folder, const char *data, struct vxc_slice bytes, stru
     return rv;
 }
 
-int vxc_beginning_write(const char *data, const struct vxc_beginning *b, struct vxc_error *err)
+int vxc_restore_entry_write(const char *data, const struct vxc_restore_entry *b,
+                            struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     int folder = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -137,9 +139,10 @@ int vxc_beginning_write(const char *data, const struct vxc_beginning *b, struct 
     if (folder < 0) {
         return failed(err, data, "open directory");
     }
-    rv = vxc_beginning_encode(b, &bytes);
-    rv = rv != 0 ? vxc_error_set(err, rv, "%s/" VXC_BEGINNING_FILE ": %s", data, vxc_strerror(rv))
-                 : write_file(folder, data, vxc_buffer_slice(&bytes), err);
+    rv = vxc_restore_entry_encode(b, &bytes);
+    rv = rv != 0
+             ? vxc_error_set(err, rv, "%s/" VXC_RESTORE_ENTRY_FILE ": %s", data, vxc_strerror(rv))
+             : write_file(folder, data, vxc_buffer_slice(&bytes), err);
     vxc_buffer_free(&bytes);
     (void)close(folder); /* only read from */
     return rv;
@@ -147,28 +150,29 @@ int vxc_beginning_write(const char *data, const struct vxc_beginning *b, struct 
 
 /* Of the data directory `name` in an open folder. Anything but a sound file is none:
  * VXC_ENOTFOUND. */
-static int read_file(int folder, const char *name, uint8_t bytes[VXC_BEGINNING_SIZE_MAX + 1],
-                     struct vxc_beginning *b)
+static int read_file(int folder, const char *name, uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1],
+                     struct vxc_restore_entry *b)
 {
     char path[PATH_MAX];
     ssize_t size;
     int fd = -1;
 
-    if (snprintf(path, sizeof path, "%s/" VXC_BEGINNING_FILE, name) < (int)sizeof path) {
+    if (snprintf(path, sizeof path, "%s/" VXC_RESTORE_ENTRY_FILE, name) < (int)sizeof path) {
         fd = openat(folder, path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     }
     if (fd < 0) {
         return VXC_ENOTFOUND;
     }
-    size = read(fd, bytes, VXC_BEGINNING_SIZE_MAX + 1);
+    size = read(fd, bytes, VXC_RESTORE_ENTRY_SIZE_MAX + 1);
     (void)close(fd); /* only read from */
-    return size > 0 && vxc_beginning_decode(vxc_slice(bytes, (size_t)size), b) == 0 ? 0
-                                                                                    : VXC_ENOTFOUND;
+    return size > 0 && vxc_restore_entry_decode(vxc_slice(bytes, (size_t)size), b) == 0
+               ? 0
+               : VXC_ENOTFOUND;
 }
 
 /* ---- the token ---- */
 
-uint64_t vxc_beginning_token(uint64_t wall_us, uint64_t known)
+uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known)
 {
     const bool is_time = wall_us < VXC_FENCING_TOKEN_MAX - VXC_RESTORE_TOKENS_AHEAD;
 
@@ -189,8 +193,8 @@ static uint64_t look_around(const char *data)
     vxc_free(path);
     for (unsigned i = 0;
          folder != NULL && i < VXC_NEIGHBOURS_MAX && (entry = readdir(folder)) != NULL; i++) {
-        uint8_t bytes[VXC_BEGINNING_SIZE_MAX + 1];
-        struct vxc_beginning b;
+        uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1];
+        struct vxc_restore_entry b;
 
         if ((entry->d_type == DT_DIR || entry->d_type == DT_LNK || entry->d_type == DT_UNKNOWN) &&
             read_file(dirfd(folder), entry->d_name, bytes, &b) == 0 && b.token > token &&
@@ -225,17 +229,17 @@ static uint64_t now_us(const char *data)
 
 /* ---- the entry ---- */
 
-int vxc_beginning_append(const char *data, struct vxc_log *log, struct vxc_beginning *b,
-                         struct vxc_error *err)
+int vxc_restore_entry_append(const char *data, struct vxc_log *log, struct vxc_restore_entry *b,
+                             struct vxc_error *err)
 {
     const uint64_t around = look_around(data);
     const uint64_t own = b->token > b->known ? b->token : b->known;
-    uint8_t entry[VXC_BEGINNING_ENTRY_MAX];
+    uint8_t entry[VXC_RESTORE_ENTRY_ENTRY_MAX];
     struct vxc_log_stats stats = {0};
     int rv;
 
     vxc_check(has_token(b));
-    b->token = vxc_beginning_token(now_us(data), around > own ? around : own);
+    b->token = vxc_restore_entry_token(now_us(data), around > own ? around : own);
     memcpy(entry, b->entry.data, b->entry.size);
     vxc_store_u64(entry + b->token_at, b->token);
     rv = vxc_log_append(log, b->index, b->term, VXC_LOG_COMMAND, vxc_slice(entry, b->entry.size));
@@ -254,7 +258,7 @@ int vxc_beginning_append(const char *data, struct vxc_log *log, struct vxc_begin
 /* Has nobody seen the entry? A node of an older release may have run here without a word in the
  * file: a primary would have raised the vote's term, and whoever follows one has its entries. A
  * start that was cut off may have removed the entry. */
-static bool is_untouched(const struct vxc_beginning *b, const struct vxc_log *log,
+static bool is_untouched(const struct vxc_restore_entry *b, const struct vxc_log *log,
                          const struct vxc_vote *vote)
 {
     const uint64_t last = vxc_log_last_index(log);
@@ -264,7 +268,7 @@ static bool is_untouched(const struct vxc_beginning *b, const struct vxc_log *lo
            (last == b->index - 1 || (last == b->index && vxc_log_term(log, last) == b->term));
 }
 
-static int replace_entry(const char *data, struct vxc_log *log, struct vxc_beginning *b,
+static int replace_entry(const char *data, struct vxc_log *log, struct vxc_restore_entry *b,
                          struct vxc_error *err)
 {
     int rv = vxc_log_last_index(log) < b->index ? 0 : vxc_log_truncate(log, b->index, err);
@@ -272,11 +276,12 @@ static int replace_entry(const char *data, struct vxc_log *log, struct vxc_begin
     if (rv == VXC_ENOSPC) {
         return 0; /* the one that the restore has made does as well */
     }
-    return rv != 0 ? rv : vxc_beginning_append(data, log, b, err);
+    return rv != 0 ? rv : vxc_restore_entry_append(data, log, b, err);
 }
 
 /* What cannot be opened is left to the node, which knows what to say and what to do about it. */
-static int begin(const char *data, uint64_t node_id, struct vxc_beginning *b, struct vxc_error *err)
+static int begin(const char *data, uint64_t node_id, struct vxc_restore_entry *b,
+                 struct vxc_error *err)
 {
     const struct vxc_log_options options =
         vxc_log_options_of_node(data, node_id, VXC_LOG_IO_THREAD);
@@ -305,18 +310,18 @@ static int begin(const char *data, uint64_t node_id, struct vxc_beginning *b, st
     return rv;
 }
 
-uint64_t vxc_beginning_waiting(const char *data)
+uint64_t vxc_restore_entry_waiting(const char *data)
 {
-    uint8_t bytes[VXC_BEGINNING_SIZE_MAX + 1];
-    struct vxc_beginning b;
+    uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1];
+    struct vxc_restore_entry b;
 
     return read_file(AT_FDCWD, data, bytes, &b) == 0 && !b.started ? b.index : 0;
 }
 
-int vxc_beginning_start(const char *data, uint64_t node_id, struct vxc_error *err)
+int vxc_restore_entry_start(const char *data, uint64_t node_id, struct vxc_error *err)
 {
-    uint8_t bytes[VXC_BEGINNING_SIZE_MAX + 1];
-    struct vxc_beginning b;
+    uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1];
+    struct vxc_restore_entry b;
     int folder = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool first;
     int rv;
@@ -327,8 +332,8 @@ int vxc_beginning_start(const char *data, uint64_t node_id, struct vxc_error *er
     first = read_file(folder, ".", bytes, &b) == 0 && !b.started;
     rv = first ? begin(data, node_id, &b, err) : 0;
     if (rv == 0 && first && b.started) {
-        rv = vxc_beginning_write(data, &b, err);
-        if (rv == 0 && vxc_disk_sync_folder(folder) != 0) {
+        rv = vxc_restore_entry_write(data, &b, err);
+        if (rv == 0 && vxc_disk_sync_directory(folder) != 0) {
             rv = failed(err, data, "fsync directory");
         }
     }

@@ -25,15 +25,15 @@
 
 #include <stdint.h>
 
-#define VXC_BEGINNING_FILE "restored"
+#define VXC_RESTORE_ENTRY_FILE "restored"
 
 enum {
-    VXC_BEGINNING_HEAD_SIZE = 72,
-    VXC_BEGINNING_ENTRY_MAX = 440, /* bytes; a bootstrap takes less than 100 */
-    VXC_BEGINNING_SIZE_MAX = VXC_BEGINNING_HEAD_SIZE + VXC_BEGINNING_ENTRY_MAX,
+    VXC_RESTORE_ENTRY_HEAD_SIZE = 72,
+    VXC_RESTORE_ENTRY_ENTRY_MAX = 440, /* bytes; a bootstrap takes less than 100 */
+    VXC_RESTORE_ENTRY_SIZE_MAX = VXC_RESTORE_ENTRY_HEAD_SIZE + VXC_RESTORE_ENTRY_ENTRY_MAX,
 };
 
-struct vxc_beginning {
+struct vxc_restore_entry {
     uint64_t index;         /* of the entry: the first one behind the log's base */
     uint64_t term;          /* of the entry; no other node has one of this term */
     uint64_t vote_term;     /* the highest of all nodes: in none up to it anybody votes */
@@ -45,28 +45,28 @@ struct vxc_beginning {
 };
 
 /* Appends; VXC_EINVAL for an entry that is too large or has no room for the token, VXC_ENOMEM. */
-int vxc_beginning_encode(const struct vxc_beginning *beginning, struct vxc_buffer *out);
+int vxc_restore_entry_encode(const struct vxc_restore_entry *beginning, struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The entry points into `bytes`. */
-int vxc_beginning_decode(struct vxc_slice bytes, struct vxc_beginning *beginning);
+int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *beginning);
 
 /* The token that a node restored at `wall_us` begins with, when others know of `known`. */
-uint64_t vxc_beginning_token(uint64_t wall_us, uint64_t known);
+uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known);
 
 /* Takes the token for the data directory `data` and appends the entry to its log, which ends in
  * front of it; durable on return. beginning->token is set, and what the entry says at token_at.
  * VXC_ENOSPC, VXC_ENOMEM. */
-int vxc_beginning_append(const char *data, struct vxc_log *log, struct vxc_beginning *beginning,
-                         struct vxc_error *err);
+int vxc_restore_entry_append(const char *data, struct vxc_log *log,
+                             struct vxc_restore_entry *beginning, struct vxc_error *err);
 
 /* Writes DATA/restored whole, or not at all; durable but for its name. */
-int vxc_beginning_write(const char *data, const struct vxc_beginning *beginning,
-                        struct vxc_error *err);
+int vxc_restore_entry_write(const char *data, const struct vxc_restore_entry *beginning,
+                            struct vxc_error *err);
 
 /* Index of the entry in a data directory that no node has begun with yet; 0 = there is none. */
-uint64_t vxc_beginning_waiting(const char *data);
+uint64_t vxc_restore_entry_waiting(const char *data);
 
 /* Part of each start: takes the token anew if this is the first one. Anything else is left
  * alone. */
-int vxc_beginning_start(const char *data, uint64_t node_id, struct vxc_error *err);
+int vxc_restore_entry_start(const char *data, uint64_t node_id, struct vxc_error *err);
 
 #endif

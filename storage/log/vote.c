@@ -132,7 +132,7 @@ int vxc_vote_open(const char *path, int create, uint64_t node_id, struct vxc_vot
     if (f == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", path);
     }
-    rv = vxc_disk_open_folder(path, create != 0, &folder);
+    rv = vxc_disk_open_directory(path, create != 0, &folder);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "%s: %s", path, strerror(errno));
         goto free_file;

@@ -36,12 +36,12 @@ static bool is_named(int fd, const char *path)
 }
 
 /* What messages call the part. */
-static const char *name_of(const struct vxc_aside *a)
+static const char *name_of(const struct vxc_atomic_file *a)
 {
     return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
 }
 
-static const char *parent_of(const struct vxc_aside *a, char copy[PATH_MAX])
+static const char *parent_of(const struct vxc_atomic_file *a, char copy[PATH_MAX])
 {
     (void)snprintf(copy, PATH_MAX, "%s", a->target);
     return dirname(copy);
@@ -49,21 +49,21 @@ static const char *parent_of(const struct vxc_aside *a, char copy[PATH_MAX])
 
 /* ---- opening ---- */
 
-static int set_names(struct vxc_aside *a, const char *target, struct vxc_error *err)
+static int set_names(struct vxc_atomic_file *a, const char *target, struct vxc_error *err)
 {
     a->target = vxc_strdup(target);
-    a->part = vxc_format("%s" VXC_ASIDE_SUFFIX, target);
+    a->part = vxc_format("%s" VXC_ATOMIC_FILE_SUFFIX, target);
     return a->target == NULL || a->part == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
                                                 : 0;
 }
 
-static int fail_locked(const struct vxc_aside *a, struct vxc_error *err)
+static int fail_locked(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_ELOCKED, "%s: another snapshot save is writing this file",
                          a->part);
 }
 
-static int open_named(struct vxc_aside *a, struct vxc_error *err)
+static int open_named(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (a->fd < 0) {
@@ -78,11 +78,11 @@ static int open_named(struct vxc_aside *a, struct vxc_error *err)
     return vxc_disk_empty(a->fd) == 0 ? 0 : failed(err, "empty", a->part);
 }
 
-int vxc_aside_open(struct vxc_aside *a, const char *path, struct vxc_error *err)
+int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc_error *err)
 {
     struct stat status;
 
-    *a = (struct vxc_aside){.path = path, .fd = -1};
+    *a = (struct vxc_atomic_file){.path = path, .fd = -1};
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
     }
@@ -90,7 +90,7 @@ int vxc_aside_open(struct vxc_aside *a, const char *path, struct vxc_error *err)
 }
 
 /* Frees the name of the part, unless another save holds its lock. */
-static int remove_stale_part(const struct vxc_aside *a, struct vxc_error *err)
+static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     int rv;
@@ -107,20 +107,21 @@ static int remove_stale_part(const struct vxc_aside *a, struct vxc_error *err)
     return rv;
 }
 
-static int open_in_temporary_directory(struct vxc_aside *a, struct vxc_error *err)
+static int open_in_temporary_directory(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->in_place = true;
     a->fd = vxc_unnamed_open_temporary();
     return a->fd < 0 ? failed(err, "create a temporary file", name_of(a)) : 0;
 }
 
-int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc_error *err)
+int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path,
+                                     struct vxc_error *err)
 {
     struct vxc_destination destination;
     char parent[PATH_MAX];
     int rv = vxc_destination_find(path, &destination, err);
 
-    *a = (struct vxc_aside){.path = path, .fd = -1};
+    *a = (struct vxc_atomic_file){.path = path, .fd = -1};
     rv = rv != 0 ? rv : set_names(a, destination.path, err);
     if (rv != 0) {
         return rv;
@@ -145,7 +146,8 @@ int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc
 
 /* ---- writing ---- */
 
-int vxc_aside_write(struct vxc_aside *a, const void *bytes, size_t size, struct vxc_error *err)
+int vxc_atomic_file_write(struct vxc_atomic_file *a, const void *bytes, size_t size,
+                          struct vxc_error *err)
 {
     const uint64_t end = a->size;
 
@@ -160,7 +162,7 @@ int vxc_aside_write(struct vxc_aside *a, const void *bytes, size_t size, struct 
     return 0;
 }
 
-int vxc_aside_flush(struct vxc_aside *a, struct vxc_error *err)
+int vxc_atomic_file_flush(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     return fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
 }
@@ -188,7 +190,7 @@ static bool overwrite(int from, int to)
     return ftruncate(to, at) == 0 && fsync(to) == 0;
 }
 
-static int publish_in_place(struct vxc_aside *a, struct vxc_error *err)
+static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = vxc_fork_safe_open(AT_FDCWD, a->target, O_WRONLY);
     int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : failed(err, "overwrite", a->path);
@@ -200,7 +202,7 @@ static int publish_in_place(struct vxc_aside *a, struct vxc_error *err)
 }
 
 /* A link cannot replace a file, so the part gets its own name first. */
-static int name_part(struct vxc_aside *a, struct vxc_error *err)
+static int name_part(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
         return errno == EEXIST ? fail_locked(a, err) : failed(err, "create", a->part);
@@ -209,19 +211,20 @@ static int name_part(struct vxc_aside *a, struct vxc_error *err)
     return 0;
 }
 
-static int rename_part(struct vxc_aside *a, int folder, const char *parent, struct vxc_error *err)
+static int rename_part(struct vxc_atomic_file *a, int folder, const char *parent,
+                       struct vxc_error *err)
 {
     if (rename(a->part, a->target) != 0) {
         return errno == EBUSY ? publish_in_place(a, err) : failed(err, "rename", a->part);
     }
     a->named = false;
-    if (vxc_disk_sync_folder(folder) != 0) {
+    if (vxc_disk_sync_directory(folder) != 0) {
         return failed(err, "flush", parent);
     }
-    return vxc_aside_flush(a, err); /* the link count of a part that had no name */
+    return vxc_atomic_file_flush(a, err); /* the link count of a part that had no name */
 }
 
-int vxc_aside_publish(struct vxc_aside *a, struct vxc_error *err)
+int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     char copy[PATH_MAX];
     const char *parent = parent_of(a, copy);
@@ -231,7 +234,7 @@ int vxc_aside_publish(struct vxc_aside *a, struct vxc_error *err)
     if (a->in_place) {
         return publish_in_place(a, err);
     }
-    if (vxc_disk_open_folder(parent, false, &folder) != 0) {
+    if (vxc_disk_open_directory(parent, false, &folder) != 0) {
         return failed(err, "open", parent);
     }
     rv = a->named ? 0 : name_part(a, err);
@@ -240,7 +243,7 @@ int vxc_aside_publish(struct vxc_aside *a, struct vxc_error *err)
     return rv;
 }
 
-void vxc_aside_close(struct vxc_aside *a)
+void vxc_atomic_file_close(struct vxc_atomic_file *a)
 {
     if (a->named) {
         (void)unlink(a->part); /* one that stays is overwritten by the next save */
@@ -250,5 +253,5 @@ void vxc_aside_close(struct vxc_aside *a)
     }
     vxc_free(a->part);
     vxc_free(a->target);
-    *a = (struct vxc_aside){.fd = -1};
+    *a = (struct vxc_atomic_file){.fd = -1};
 }

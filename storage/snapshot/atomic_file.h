@@ -18,9 +18,9 @@
 #include <stdint.h>
 
 /* Added to the name of a file until it is whole. */
-#define VXC_ASIDE_SUFFIX ".part"
+#define VXC_ATOMIC_FILE_SUFFIX ".part"
 
-struct vxc_aside {
+struct vxc_atomic_file {
     const char *path; /* borrowed */
     char *target;     /* PATH with its links followed; owned */
     char *part;       /* TARGET.part; owned */
@@ -33,19 +33,21 @@ struct vxc_aside {
 
 /* Makes the part and locks it; one that was left there is emptied. Close it also after a failure.
  * VXC_EINVAL: PATH is there and no regular file; VXC_ELOCKED: another process writes the part. */
-int vxc_aside_open(struct vxc_aside *aside, const char *path, struct vxc_error *err);
+int vxc_atomic_file_open(struct vxc_atomic_file *aside, const char *path, struct vxc_error *err);
 /* The same for any regular file (destination.h). A symbolic link stays, and its target is replaced.
  * A bind-mounted file is overwritten when the part is published, which is not atomic. Read the part
  * through `fd`, not by its name. VXC_EINVAL: a stream, or no file at all. */
-int vxc_aside_open_destination(struct vxc_aside *aside, const char *path, struct vxc_error *err);
+int vxc_atomic_file_open_destination(struct vxc_atomic_file *aside, const char *path,
+                                     struct vxc_error *err);
 /* Appends to the part, and writes it out in small steps. */
-int vxc_aside_write(struct vxc_aside *aside, const void *bytes, size_t size, struct vxc_error *err);
+int vxc_atomic_file_write(struct vxc_atomic_file *aside, const void *bytes, size_t size,
+                          struct vxc_error *err);
 /* All that was written is on the disk. */
-int vxc_aside_flush(struct vxc_aside *aside, struct vxc_error *err);
+int vxc_atomic_file_flush(struct vxc_atomic_file *aside, struct vxc_error *err);
 /* Gives the file its name. After a failure that name may be there, but perhaps not after a power
  * cut. */
-int vxc_aside_publish(struct vxc_aside *aside, struct vxc_error *err);
+int vxc_atomic_file_publish(struct vxc_atomic_file *aside, struct vxc_error *err);
 /* Removes what was not published. */
-void vxc_aside_close(struct vxc_aside *aside);
+void vxc_atomic_file_close(struct vxc_atomic_file *aside);
 
 #endif

@@ -49,7 +49,7 @@ static void end(struct side *side)
     }
 }
 
-static int compare_rows(struct side *before, struct side *after, struct vxc_image_difference *d,
+static int compare_rows(struct side *before, struct side *after, struct vxc_snapshot_difference *d,
                         struct vxc_error *err)
 {
     int rv = 0;
@@ -77,10 +77,10 @@ struct diff {
     struct vxc_store *before;
     struct vxc_store *after;
     void *data;
-    void (*on_difference)(void *data, const struct vxc_image_difference *);
+    void (*on_difference)(void *data, const struct vxc_snapshot_difference *);
 };
 
-static int compare(const struct diff *diff, struct vxc_image_difference *d,
+static int compare(const struct diff *diff, struct vxc_snapshot_difference *d,
                    const struct vxc_row_key *before_prefix, const struct vxc_row_key *after_prefix,
                    struct vxc_error *err)
 {
@@ -95,7 +95,7 @@ static int compare(const struct diff *diff, struct vxc_image_difference *d,
     return rv;
 }
 
-static void report(const struct diff *diff, const struct vxc_image_difference *d)
+static void report(const struct diff *diff, const struct vxc_snapshot_difference *d)
 {
     bool whole = vxc_database_has_objects(d->db) &&
                  (d->before_header.data == NULL || d->after_header.data == NULL);
@@ -116,7 +116,7 @@ struct object {
 static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
                        struct object *object, struct vxc_error *err)
 {
-    int rv = vxc_image_next_object(store, db, from, &object->id, &object->header, err);
+    int rv = vxc_snapshot_next_object(store, db, from, &object->id, &object->header, err);
 
     object->there = rv == 0;
     return rv == VXC_ENOTFOUND ? 0 : rv;
@@ -144,7 +144,7 @@ static int compare_object(const struct diff *diff, enum vxc_database db,
                           const struct object *before, const struct object *after,
                           struct vxc_error *err)
 {
-    struct vxc_image_difference d = {.db = db};
+    struct vxc_snapshot_difference d = {.db = db};
     struct vxc_row_key keys[2];
     const struct vxc_row_key *prefixes[2] = {NULL, NULL};
     int rv;
@@ -190,7 +190,7 @@ static int compare_objects(const struct diff *diff, enum vxc_database db, struct
 
 static int compare_database(const struct diff *diff, enum vxc_database db, struct vxc_error *err)
 {
-    struct vxc_image_difference d = {.db = db};
+    struct vxc_snapshot_difference d = {.db = db};
     struct vxc_row_key all;
     int rv;
 
@@ -202,9 +202,9 @@ static int compare_database(const struct diff *diff, enum vxc_database db, struc
     return rv;
 }
 
-int vxc_image_diff(struct vxc_store *before, struct vxc_store *after, void *data,
-                   void (*on_difference)(void *data, const struct vxc_image_difference *),
-                   struct vxc_error *err)
+int vxc_snapshot_diff(struct vxc_store *before, struct vxc_store *after, void *data,
+                      void (*on_difference)(void *data, const struct vxc_snapshot_difference *),
+                      struct vxc_error *err)
 {
     const struct diff diff = {before, after, data, on_difference};
     int rv = 0;

@@ -32,7 +32,7 @@ enum {
     AT_ORIGIN = 104,
     AT_CONFIGURATION = 108,
 };
-static_assert((int)AT_CONFIGURATION == (int)VXC_IMAGE_HEADER_SIZE_MIN,
+static_assert((int)AT_CONFIGURATION == (int)VXC_SNAPSHOT_HEADER_SIZE_MIN,
               "the fixed part of the header");
 
 /* Chunk head. */
@@ -43,8 +43,8 @@ enum { CHUNK_PACKED = 1 };
 enum { TRAILER_SIZE = 4, TRAILER_DATABASES = 8, TRAILER_CHUNKS = 16 };
 enum { TRAILER_RAW = 24, TRAILER_AT = 32 };
 enum {
-    TRAILER_TAIL_SIZE = VXC_IMAGE_SHA256_SIZE + 4, /* and the CRC */
-    TRAILER_SIZE_MIN = VXC_IMAGE_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
+    TRAILER_TAIL_SIZE = VXC_SNAPSHOT_SHA256_SIZE + 4, /* and the CRC */
+    TRAILER_SIZE_MIN = VXC_SNAPSHOT_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
 };
 
 static int damaged(struct vxc_error *err, uint64_t offset, const char *what)
@@ -54,26 +54,26 @@ static int damaged(struct vxc_error *err, uint64_t offset, const char *what)
 
 /* ---- compressions ---- */
 
-static const char *const compression_names[VXC_IMAGE_COMPRESSIONS] = {"none", "lz4", "zlib"};
+static const char *const compression_names[VXC_SNAPSHOT_CODECS] = {"none", "lz4", "zlib"};
 
-const char *vxc_image_compression_name(enum vxc_image_compression compression)
+const char *vxc_snapshot_codec_name(enum vxc_snapshot_codec compression)
 {
-    vxc_check((unsigned)compression < VXC_IMAGE_COMPRESSIONS);
+    vxc_check((unsigned)compression < VXC_SNAPSHOT_CODECS);
     return compression_names[compression];
 }
 
-int vxc_image_compression_parse(const char *text, enum vxc_image_compression *compression)
+int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compression)
 {
-    for (unsigned i = 0; i < VXC_IMAGE_COMPRESSIONS; i++) {
+    for (unsigned i = 0; i < VXC_SNAPSHOT_CODECS; i++) {
         if (strcmp(text, compression_names[i]) == 0) {
-            *compression = (enum vxc_image_compression)i;
+            *compression = (enum vxc_snapshot_codec)i;
             return 0;
         }
     }
     return VXC_EINVAL;
 }
 
-uint64_t vxc_image_rows(const struct vxc_image_info *info)
+uint64_t vxc_snapshot_rows(const struct vxc_snapshot_metadata *info)
 {
     uint64_t rows = 0;
 
@@ -83,23 +83,23 @@ uint64_t vxc_image_rows(const struct vxc_image_info *info)
     return rows;
 }
 
-size_t vxc_image_stored_size_max(const struct vxc_image_info *info)
+size_t vxc_snapshot_stored_size_max(const struct vxc_snapshot_metadata *info)
 {
     /* What does not shrink is stored plainly, so packed bytes are never more than raw ones. */
     return info->chunk_size;
 }
 
-bool vxc_image_pack(enum vxc_image_compression compression, const uint8_t *raw, uint32_t raw_size,
-                    uint8_t *out, size_t capacity, uint32_t *stored_size)
+bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, uint32_t raw_size,
+                       uint8_t *out, size_t capacity, uint32_t *stored_size)
 {
     size_t room = capacity < raw_size ? capacity : raw_size;
 
-    if (compression == VXC_IMAGE_LZ4) {
+    if (compression == VXC_SNAPSHOT_CODEC_LZ4) {
         int size = LZ4_compress_default((const char *)raw, (char *)out, (int)raw_size, (int)room);
         *stored_size = (uint32_t)size;
         return size > 0 && (uint32_t)size < raw_size;
     }
-    if (compression == VXC_IMAGE_ZLIB) {
+    if (compression == VXC_SNAPSHOT_CODEC_ZLIB) {
         uLongf size = room;
         if (compress2(out, &size, raw, raw_size, Z_DEFAULT_COMPRESSION) != Z_OK) {
             return false; /* does not fit: saves nothing */
@@ -110,18 +110,18 @@ bool vxc_image_pack(enum vxc_image_compression compression, const uint8_t *raw, 
     return false;
 }
 
-int vxc_image_unpack(enum vxc_image_compression compression, const struct vxc_image_chunk *chunk,
-                     const uint8_t *stored, uint8_t *raw, uint64_t offset, struct vxc_error *err)
+int vxc_snapshot_unpack(enum vxc_snapshot_codec compression, const struct vxc_snapshot_chunk *chunk,
+                        const uint8_t *stored, uint8_t *raw, uint64_t offset, struct vxc_error *err)
 {
     bool whole;
 
-    if (compression == VXC_IMAGE_LZ4) {
+    if (compression == VXC_SNAPSHOT_CODEC_LZ4) {
         int size = LZ4_decompress_safe((const char *)stored, (char *)raw, (int)chunk->stored_size,
                                        (int)chunk->raw_size);
         whole = size >= 0 && (uint32_t)size == chunk->raw_size;
     } else {
         uLongf size = chunk->raw_size;
-        whole = compression == VXC_IMAGE_ZLIB &&
+        whole = compression == VXC_SNAPSHOT_CODEC_ZLIB &&
                 uncompress(raw, &size, stored, chunk->stored_size) == Z_OK &&
                 size == chunk->raw_size;
     }
@@ -130,14 +130,14 @@ int vxc_image_unpack(enum vxc_image_compression compression, const struct vxc_im
 
 /* ---- header ---- */
 
-int vxc_image_header_encode(const struct vxc_image_info *info, struct vxc_buffer *out)
+int vxc_snapshot_header_encode(const struct vxc_snapshot_metadata *info, struct vxc_buffer *out)
 {
     uint8_t head[AT_CONFIGURATION] = {0};
     uint32_t size = AT_CONFIGURATION + info->configuration_size;
     size_t start = out->size;
     uint8_t *bytes;
 
-    vxc_check(info->configuration_size <= VXC_IMAGE_CONFIGURATION_MAX);
+    vxc_check(info->configuration_size <= VXC_SNAPSHOT_CONFIGURATION_MAX);
     memcpy(head, MAGIC, sizeof MAGIC);
     vxc_store_u32(head + AT_SIZE, size);
     vxc_store_u16(head + AT_VERSION, info->version);
@@ -164,48 +164,48 @@ int vxc_image_header_encode(const struct vxc_image_info *info, struct vxc_buffer
     return 0;
 }
 
-int vxc_image_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err)
+int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err)
 {
     if (memcmp(prefix, MAGIC, sizeof MAGIC) != 0) {
         return damaged(err, 0, "not a snapshot file");
     }
     *size = vxc_load_u32(prefix + AT_SIZE);
-    if (*size < VXC_IMAGE_PREFIX_SIZE + 2 || *size > VXC_IMAGE_HEADER_SIZE_LIMIT) {
+    if (*size < VXC_SNAPSHOT_PREFIX_SIZE + 2 || *size > VXC_SNAPSHOT_HEADER_SIZE_LIMIT) {
         return damaged(err, AT_SIZE, "invalid header size");
     }
     return 0;
 }
 
-static int check_header(const struct vxc_image_info *info, const uint8_t *bytes, uint32_t size,
-                        struct vxc_error *err)
+static int check_header(const struct vxc_snapshot_metadata *info, const uint8_t *bytes,
+                        uint32_t size, struct vxc_error *err)
 {
-    if (bytes[AT_COMPRESSION] >= VXC_IMAGE_COMPRESSIONS) {
+    if (bytes[AT_COMPRESSION] >= VXC_SNAPSHOT_CODECS) {
         return damaged(err, AT_COMPRESSION, "unknown compression method");
     }
-    if (info->chunk_size < VXC_IMAGE_CHUNK_SIZE_MIN ||
-        info->chunk_size > VXC_IMAGE_CHUNK_SIZE_MAX) {
+    if (info->chunk_size < VXC_SNAPSHOT_CHUNK_SIZE_MIN ||
+        info->chunk_size > VXC_SNAPSHOT_CHUNK_SIZE_MAX) {
         return damaged(err, AT_CHUNK_SIZE, "invalid chunk size");
     }
-    if (info->configuration_size > VXC_IMAGE_CONFIGURATION_MAX ||
+    if (info->configuration_size > VXC_SNAPSHOT_CONFIGURATION_MAX ||
         info->configuration_size != size - AT_CONFIGURATION) {
         return damaged(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
     }
     return 0;
 }
 
-int vxc_image_header_decode(const uint8_t *bytes, uint32_t size, struct vxc_image_info *info,
-                            struct vxc_error *err)
+int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
+                               struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     int rv;
 
     if (vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_SIZE, size - AT_SIZE)) {
         return damaged(err, AT_CRC, "checksum mismatch in the header");
     }
-    if (vxc_load_u16(bytes + AT_VERSION) > VXC_IMAGE_VERSION) {
+    if (vxc_load_u16(bytes + AT_VERSION) > VXC_SNAPSHOT_VERSION) {
         return vxc_error_set(
             err, VXC_EVERSION,
             "the snapshot file has format version %u; this release supports up to %u",
-            vxc_load_u16(bytes + AT_VERSION), VXC_IMAGE_VERSION);
+            vxc_load_u16(bytes + AT_VERSION), VXC_SNAPSHOT_VERSION);
     }
     if (size < AT_CONFIGURATION || vxc_load_u16(bytes + AT_VERSION) == 0) {
         return damaged(err, AT_SIZE, "invalid header");
@@ -217,7 +217,7 @@ int vxc_image_header_decode(const uint8_t *bytes, uint32_t size, struct vxc_imag
     if (rv != 0) {
         return rv;
     }
-    info->compression = (enum vxc_image_compression)bytes[AT_COMPRESSION];
+    info->compression = (enum vxc_snapshot_codec)bytes[AT_COMPRESSION];
     memcpy(info->cluster_id, bytes + AT_CLUSTER_ID, sizeof info->cluster_id);
     info->node_id = vxc_load_u64(bytes + AT_NODE_ID);
     info->origin = vxc_load_u32(bytes + AT_ORIGIN);
@@ -234,13 +234,13 @@ int vxc_image_header_decode(const uint8_t *bytes, uint32_t size, struct vxc_imag
 
 /* ---- chunks ---- */
 
-int vxc_image_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_image_part *part,
-                      struct vxc_error *err)
+int vxc_snapshot_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_snapshot_part *part,
+                         struct vxc_error *err)
 {
     if (memcmp(bytes, CHUNK_MARK, sizeof CHUNK_MARK) == 0) {
-        *part = VXC_IMAGE_PART_CHUNK;
+        *part = VXC_SNAPSHOT_PART_CHUNK;
     } else if (memcmp(bytes, TRAILER_MARK, sizeof TRAILER_MARK) == 0) {
-        *part = VXC_IMAGE_PART_TRAILER;
+        *part = VXC_SNAPSHOT_PART_TRAILER;
     } else {
         return damaged(err, offset, "expected a chunk or the trailer");
     }
@@ -249,13 +249,13 @@ int vxc_image_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_image_part
 
 static uint32_t chunk_crc(const uint8_t *head, const uint8_t *stored, uint32_t stored_size)
 {
-    uint32_t crc = vxc_crc32(0, head + CHUNK_NUMBER, VXC_IMAGE_CHUNK_HEAD_SIZE - CHUNK_NUMBER);
+    uint32_t crc = vxc_crc32(0, head + CHUNK_NUMBER, VXC_SNAPSHOT_CHUNK_HEAD_SIZE - CHUNK_NUMBER);
 
     return vxc_crc32(crc, stored, stored_size);
 }
 
-void vxc_image_chunk_encode(struct vxc_image_chunk *chunk, const uint8_t *stored,
-                            uint8_t out[VXC_IMAGE_CHUNK_HEAD_SIZE])
+void vxc_snapshot_chunk_encode(struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
+                               uint8_t out[VXC_SNAPSHOT_CHUNK_HEAD_SIZE])
 {
     memcpy(out, CHUNK_MARK, sizeof CHUNK_MARK);
     vxc_store_u32(out + CHUNK_NUMBER, chunk->number);
@@ -266,9 +266,9 @@ void vxc_image_chunk_encode(struct vxc_image_chunk *chunk, const uint8_t *stored
     vxc_store_u32(out + CHUNK_CRC, chunk->crc);
 }
 
-int vxc_image_chunk_decode(const uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE], uint64_t offset,
-                           const struct vxc_image_info *info, uint64_t number,
-                           struct vxc_image_chunk *chunk, struct vxc_error *err)
+int vxc_snapshot_chunk_decode(const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE], uint64_t offset,
+                              const struct vxc_snapshot_metadata *info, uint64_t number,
+                              struct vxc_snapshot_chunk *chunk, struct vxc_error *err)
 {
     uint32_t flags = vxc_load_u32(head + CHUNK_FLAGS);
 
@@ -287,15 +287,15 @@ int vxc_image_chunk_decode(const uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE], uint64
                                                   : chunk->stored_size != chunk->raw_size)) {
         return damaged(err, offset + CHUNK_STORED, "invalid chunk size");
     }
-    if (flags > CHUNK_PACKED || (chunk->packed && info->compression == VXC_IMAGE_PLAIN)) {
+    if (flags > CHUNK_PACKED || (chunk->packed && info->compression == VXC_SNAPSHOT_CODEC_PLAIN)) {
         return damaged(err, offset + CHUNK_FLAGS, "unknown chunk flags");
     }
     return 0;
 }
 
-int vxc_image_chunk_check(const struct vxc_image_chunk *chunk,
-                          const uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE], const uint8_t *stored,
-                          uint64_t offset, struct vxc_error *err)
+int vxc_snapshot_chunk_check(const struct vxc_snapshot_chunk *chunk,
+                             const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE],
+                             const uint8_t *stored, uint64_t offset, struct vxc_error *err)
 {
     return chunk->crc == chunk_crc(head, stored, chunk->stored_size)
                ? 0
@@ -304,9 +304,9 @@ int vxc_image_chunk_check(const struct vxc_image_chunk *chunk,
 
 /* ---- trailer ---- */
 
-int vxc_image_trailer_begin(const struct vxc_image_info *info, struct vxc_buffer *out)
+int vxc_snapshot_trailer_begin(const struct vxc_snapshot_metadata *info, struct vxc_buffer *out)
 {
-    uint8_t head[VXC_IMAGE_TRAILER_HEAD_SIZE] = {0};
+    uint8_t head[VXC_SNAPSHOT_TRAILER_HEAD_SIZE] = {0};
     size_t start = out->size;
 
     memcpy(head, TRAILER_MARK, sizeof TRAILER_MARK);
@@ -314,7 +314,7 @@ int vxc_image_trailer_begin(const struct vxc_image_info *info, struct vxc_buffer
     vxc_store_u64(head + TRAILER_CHUNKS, info->chunks);
     vxc_store_u64(head + TRAILER_RAW, info->raw_bytes);
     vxc_store_u64(head + TRAILER_AT, info->file_bytes);
-    if (vxc_buffer_reserve(out, VXC_IMAGE_TRAILER_SIZE_MAX) != 0) {
+    if (vxc_buffer_reserve(out, VXC_SNAPSHOT_TRAILER_SIZE_MAX) != 0) {
         return VXC_ENOMEM;
     }
     /* There is room for all of it. */
@@ -336,21 +336,22 @@ static uint32_t trailer_crc(const uint8_t *bytes, size_t size)
     return vxc_crc32(0, bytes + TRAILER_SIZE, size - TRAILER_SIZE - 4);
 }
 
-int vxc_image_trailer_seal(const uint8_t sha256[VXC_IMAGE_SHA256_SIZE], struct vxc_buffer *out)
+int vxc_snapshot_trailer_seal(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                              struct vxc_buffer *out)
 {
     if (vxc_buffer_reserve(out, TRAILER_TAIL_SIZE) != 0) {
         return VXC_ENOMEM;
     }
-    (void)vxc_buffer_append(out, sha256, VXC_IMAGE_SHA256_SIZE); /* there is room */
+    (void)vxc_buffer_append(out, sha256, VXC_SNAPSHOT_SHA256_SIZE); /* there is room */
     (void)vxc_buffer_put_u32(out, trailer_crc(out->data, out->size + 4));
     return 0;
 }
 
-int vxc_image_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,
-                           struct vxc_error *err)
+int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,
+                              struct vxc_error *err)
 {
     *size = vxc_load_u32(head + TRAILER_SIZE);
-    if (*size < TRAILER_SIZE_MIN || *size > VXC_IMAGE_TRAILER_SIZE_MAX) {
+    if (*size < TRAILER_SIZE_MIN || *size > VXC_SNAPSHOT_TRAILER_SIZE_MAX) {
         return damaged(err, offset + TRAILER_SIZE, "invalid trailer size");
     }
     return 0;
@@ -358,12 +359,13 @@ int vxc_image_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,
 
 /* A database that this program does not know is of no use to it: nothing would be restored of it.
  */
-static int read_databases(struct vxc_reader *reader, uint32_t count, struct vxc_image_info *info)
+static int read_databases(struct vxc_reader *reader, uint32_t count,
+                          struct vxc_snapshot_metadata *info)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint8_t size = vxc_reader_u8(reader);
         struct vxc_slice name = vxc_reader_raw(reader, size);
-        struct vxc_image_database database;
+        struct vxc_snapshot_database database;
         int db = 0;
 
         database.rows = vxc_reader_u64(reader);
@@ -380,8 +382,8 @@ static int read_databases(struct vxc_reader *reader, uint32_t count, struct vxc_
     return 0;
 }
 
-int vxc_image_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t offset,
-                             struct vxc_image_info *info, struct vxc_error *err)
+int vxc_snapshot_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t offset,
+                                struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_reader reader;
 
@@ -396,19 +398,19 @@ int vxc_image_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t offse
         vxc_load_u64(bytes + TRAILER_AT) != offset) {
         return damaged(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
     }
-    reader = vxc_reader(vxc_slice(bytes + VXC_IMAGE_TRAILER_HEAD_SIZE, size - TRAILER_SIZE_MIN));
+    reader = vxc_reader(vxc_slice(bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE, size - TRAILER_SIZE_MIN));
     if (read_databases(&reader, vxc_load_u32(bytes + TRAILER_DATABASES), info) != 0 ||
         !vxc_reader_at_end(&reader)) {
-        return damaged(err, offset + VXC_IMAGE_TRAILER_HEAD_SIZE,
+        return damaged(err, offset + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
                        "invalid database list in the trailer");
     }
-    memcpy(info->sha256, bytes + size - TRAILER_TAIL_SIZE, VXC_IMAGE_SHA256_SIZE);
+    memcpy(info->sha256, bytes + size - TRAILER_TAIL_SIZE, VXC_SNAPSHOT_SHA256_SIZE);
     info->file_bytes = offset + size;
     return 0;
 }
 
-int vxc_image_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offset,
-                           struct vxc_image_info *info, struct vxc_error *err)
+int vxc_snapshot_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offset,
+                              struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     for (uint32_t at = 0; at + TRAILER_SIZE_MIN <= size; at++) {
         const uint8_t *trailer = bytes + at;
@@ -417,7 +419,7 @@ int vxc_image_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offset,
             vxc_load_u32(trailer + TRAILER_SIZE) == size - at) {
             info->chunks = vxc_load_u64(trailer + TRAILER_CHUNKS);
             info->raw_bytes = vxc_load_u64(trailer + TRAILER_RAW);
-            return vxc_image_trailer_decode(trailer, size - at, offset + at, info, err);
+            return vxc_snapshot_trailer_decode(trailer, size - at, offset + at, info, err);
         }
     }
     return damaged(err, offset + size, "unexpected end of file: the trailer is missing");

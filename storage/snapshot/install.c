@@ -148,7 +148,7 @@ static bool is_there(int folder, const char *name)
 
 static int flush_folder(const struct place *p, struct vxc_error *err)
 {
-    return vxc_disk_sync_folder(p->fd) == 0 ? 0 : failed(p, err, "flush", "");
+    return vxc_disk_sync_directory(p->fd) == 0 ? 0 : failed(p, err, "flush", "");
 }
 
 /* ---- the intent ---- */
@@ -209,7 +209,7 @@ int vxc_install_plan(const char *data, const struct vxc_install *install,
                            data);
     }
     /* the new state's name, before the intent speaks of it */
-    if (rv == 0 && vxc_disk_sync_folder(p.incoming) != 0) {
+    if (rv == 0 && vxc_disk_sync_directory(p.incoming) != 0) {
         rv = failed(&p, err, "flush", "incoming");
     }
     rv = rv != 0 ? rv : flush_folder(&p, err);
@@ -254,7 +254,7 @@ static void remove_inside(const struct place *p, const char *name)
     char *path = vxc_format("%s/incoming/%s", p->data, name);
 
     if (path != NULL) { /* else it stays until the next start */
-        vxc_image_remove_folder(path);
+        vxc_snapshot_remove_directory(path);
         vxc_free(path);
     }
 }
@@ -282,7 +282,7 @@ static int replace_state(const struct place *p, struct vxc_error *err)
         return failed(p, err, "move into place", "incoming/state");
     }
     step(p, "new state moved");
-    if (vxc_disk_sync_folder(p->incoming) != 0) {
+    if (vxc_disk_sync_directory(p->incoming) != 0) {
         return failed(p, err, "flush", "incoming");
     }
     return flush_folder(p, err);
@@ -388,7 +388,7 @@ static void remove_leftovers(const struct place *p, bool installed)
     }
     path = vxc_format("%s/incoming", p->data);
     if (path != NULL) {
-        vxc_image_remove_folder(path);
+        vxc_snapshot_remove_directory(path);
         vxc_free(path);
     }
 }
@@ -414,5 +414,5 @@ int vxc_install_finish(const char *data, uint64_t node_id, const struct vxc_inst
         *installed = found;
     }
     close_place(&p);
-    return rv != 0 ? rv : vxc_beginning_start(data, node_id, err);
+    return rv != 0 ? rv : vxc_restore_entry_start(data, node_id, err);
 }

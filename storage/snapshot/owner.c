@@ -34,7 +34,7 @@ static int set_tree(int fd, int depth, uid_t user, gid_t group)
         }
     }
     while (dir != NULL && error == 0 && (entry = readdir(dir)) != NULL) {
-        if (!vxc_image_is_volume_entry(entry->d_name)) {
+        if (!vxc_snapshot_is_volume_entry(entry->d_name)) {
             const int child = openat(fd, entry->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
             error = child >= 0 ? set_tree(child, depth + 1, user, group) : errno;

@@ -16,8 +16,9 @@ enum {
     PIPE_BYTES = 1024 * 1024, /* lets the writer run ahead; the most without privilege */
 };
 
-int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_step step,
-                   uint64_t done, uint64_t total, struct vxc_error *err)
+int vxc_snapshot_report_progress(const struct vxc_snapshot_progress *progress,
+                                 enum vxc_snapshot_step step, uint64_t done, uint64_t total,
+                                 struct vxc_error *err)
 {
     if (progress != NULL && progress->on_progress != NULL &&
         !progress->on_progress(progress->data, step, done, total)) {
@@ -27,13 +28,14 @@ int vxc_image_tell(const struct vxc_image_progress *progress, enum vxc_image_ste
 }
 
 /* read(), except that it fails with ECANCELED if the progress callback cancels the wait. */
-static ssize_t read_stream(const struct vxc_image_reader *r, void *out, size_t size)
+static ssize_t read_stream(const struct vxc_snapshot_reader *r, void *out, size_t size)
 {
     struct pollfd stream = {.fd = r->fd, .events = POLLIN};
     int ready;
 
     while ((ready = poll(&stream, 1, CANCEL_POLL_MS)) == 0 || (ready < 0 && errno == EINTR)) {
-        if (vxc_image_tell(r->progress, VXC_IMAGE_EXTRACTING, r->offset, 0, NULL) != 0) {
+        if (vxc_snapshot_report_progress(r->progress, VXC_SNAPSHOT_EXTRACTING, r->offset, 0,
+                                         NULL) != 0) {
             errno = ECANCELED;
             return -1;
         }
@@ -41,7 +43,7 @@ static ssize_t read_stream(const struct vxc_image_reader *r, void *out, size_t s
     return ready < 0 ? -1 : read(r->fd, out, size);
 }
 
-static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t size)
+static ssize_t read_some(const struct vxc_snapshot_reader *r, void *out, size_t size)
 {
     ssize_t n;
 
@@ -55,7 +57,7 @@ static ssize_t read_some(const struct vxc_image_reader *r, void *out, size_t siz
     return n;
 }
 
-static int read_failed(const struct vxc_image_reader *r, struct vxc_error *err)
+static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     return errno == ECANCELED
                ? vxc_error_set(err, VXC_ECANCELED, "canceled")
@@ -64,7 +66,7 @@ static int read_failed(const struct vxc_image_reader *r, struct vxc_error *err)
 }
 
 /* Reads exactly `size` bytes and moves on. A file that ends before is damage where it ends. */
-static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_error *err)
+static int take(struct vxc_snapshot_reader *r, void *out, size_t size, struct vxc_error *err)
 {
     uint8_t *p = out;
 
@@ -88,16 +90,17 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
     return 0;
 }
 
-static int hash(struct vxc_image_reader *r, const void *bytes, size_t size, struct vxc_error *err)
+static int hash(struct vxc_snapshot_reader *r, const void *bytes, size_t size,
+                struct vxc_error *err)
 {
     return r->sha == NULL || EVP_DigestUpdate(r->sha, bytes, size) == 1
                ? 0
                : vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
 }
 
-static int read_header(struct vxc_image_reader *r, struct vxc_error *err)
+static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
-    uint8_t prefix[VXC_IMAGE_PREFIX_SIZE];
+    uint8_t prefix[VXC_SNAPSHOT_PREFIX_SIZE];
     uint8_t *bytes;
     uint32_t size;
     int rv;
@@ -107,7 +110,7 @@ static int read_header(struct vxc_image_reader *r, struct vxc_error *err)
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     rv = take(r, prefix, sizeof prefix, err);
-    rv = rv != 0 ? rv : vxc_image_header_size(prefix, &size, err);
+    rv = rv != 0 ? rv : vxc_snapshot_header_size(prefix, &size, err);
     if (rv != 0) {
         return rv;
     }
@@ -117,21 +120,21 @@ static int read_header(struct vxc_image_reader *r, struct vxc_error *err)
     }
     memcpy(bytes, prefix, sizeof prefix);
     rv = take(r, bytes + sizeof prefix, size - sizeof prefix, err);
-    rv = rv != 0 ? rv : vxc_image_header_decode(bytes, size, &r->info, err);
+    rv = rv != 0 ? rv : vxc_snapshot_header_decode(bytes, size, &r->info, err);
     rv = rv != 0 ? rv : hash(r, bytes, size, err);
     vxc_free(bytes);
     return rv;
 }
 
-static int make_room(struct vxc_image_reader *r, struct vxc_error *err)
+static int make_room(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
-    r->stored = vxc_malloc(vxc_image_stored_size_max(&r->info));
+    r->stored = vxc_malloc(vxc_snapshot_stored_size_max(&r->info));
     r->raw = vxc_malloc(r->info.chunk_size);
     return r->stored == NULL || r->raw == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
                                                : 0;
 }
 
-static int begin(struct vxc_image_reader *reader, struct vxc_error *err)
+static int begin(struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     const char *path = reader->path;
     const int fd = reader->fd;
@@ -148,19 +151,19 @@ static int begin(struct vxc_image_reader *reader, struct vxc_error *err)
     }
     rv = rv != 0 ? rv : make_room(reader, err);
     if (rv != 0) {
-        vxc_image_reader_close(reader);
+        vxc_snapshot_reader_close(reader);
         (void)vxc_error_prefix(err, "%s", path);
     }
     return rv;
 }
 
-int vxc_image_reader_attach(const struct vxc_image_input *input,
-                            const struct vxc_image_info *before, uint64_t offset,
-                            struct vxc_image_reader *reader, struct vxc_error *err)
+int vxc_snapshot_reader_attach(const struct vxc_snapshot_read_input *input,
+                               const struct vxc_snapshot_metadata *before, uint64_t offset,
+                               struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     int rv = 0;
 
-    *reader = (struct vxc_image_reader){
+    *reader = (struct vxc_snapshot_reader){
         .path = "the received snapshot", .fd = -1, .offset = offset, .input = *input};
     if (before != NULL) {
         reader->info = *before;
@@ -169,19 +172,20 @@ int vxc_image_reader_attach(const struct vxc_image_input *input,
     }
     rv = rv != 0 ? rv : make_room(reader, err);
     if (rv != 0) {
-        vxc_image_reader_close(reader);
+        vxc_snapshot_reader_close(reader);
     }
     return rv;
 }
 
-int vxc_image_reader_begin(int fd, const char *path, struct vxc_image_reader *reader,
-                           struct vxc_error *err)
+int vxc_snapshot_reader_begin(int fd, const char *path, struct vxc_snapshot_reader *reader,
+                              struct vxc_error *err)
 {
-    *reader = (struct vxc_image_reader){.path = path, .fd = fd};
+    *reader = (struct vxc_snapshot_reader){.path = path, .fd = fd};
     return begin(reader, err);
 }
 
-int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, struct vxc_error *err)
+int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
+                             struct vxc_error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us up */
 
@@ -190,19 +194,19 @@ int vxc_image_reader_open(const char *path, struct vxc_image_reader *reader, str
                              "%s: %s", path, strerror(errno));
     }
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
-    return vxc_image_reader_begin(fd, path, reader, err);
+    return vxc_snapshot_reader_begin(fd, path, reader, err);
 }
 
-int vxc_image_reader_open_input(const char *path, const struct vxc_image_progress *progress,
-                                struct vxc_image_reader *reader, struct vxc_error *err)
+int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_progress *progress,
+                                   struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     const bool is_stdin = strcmp(path, "-") == 0;
-    const char *name = is_stdin ? VXC_IMAGE_STDIN_NAME : path;
+    const char *name = is_stdin ? VXC_SNAPSHOT_STDIN_NAME : path;
     struct stat status;
     int fd;
 
     if (!is_stdin && (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode))) {
-        return vxc_image_reader_open(path, reader, err);
+        return vxc_snapshot_reader_open(path, reader, err);
     }
     fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                   : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* poll() awaits the writer */
@@ -210,12 +214,12 @@ int vxc_image_reader_open_input(const char *path, const struct vxc_image_progres
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", name, strerror(errno));
     }
     (void)fcntl(fd, F_SETPIPE_SZ, PIPE_BYTES); /* only for speed */
-    *reader =
-        (struct vxc_image_reader){.path = name, .fd = fd, .is_stream = true, .progress = progress};
+    *reader = (struct vxc_snapshot_reader){
+        .path = name, .fd = fd, .is_stream = true, .progress = progress};
     return begin(reader, err);
 }
 
-void vxc_image_reader_close(struct vxc_image_reader *reader)
+void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader)
 {
     if (reader->fd >= 0) {
         (void)close(reader->fd); /* only read from */
@@ -223,28 +227,28 @@ void vxc_image_reader_close(struct vxc_image_reader *reader)
     EVP_MD_CTX_free(reader->sha);
     vxc_free(reader->stored);
     vxc_free(reader->raw);
-    *reader = (struct vxc_image_reader){.fd = -1};
+    *reader = (struct vxc_snapshot_reader){.fd = -1};
 }
 
 /* ---- chunks ---- */
 
-static int read_chunk(struct vxc_image_reader *r, const uint8_t *mark, struct vxc_slice *raw,
+static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *mark, struct vxc_slice *raw,
                       struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
-    uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE];
-    struct vxc_image_chunk chunk;
+    uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE];
+    struct vxc_snapshot_chunk chunk;
     int rv;
 
     memcpy(head, mark, 4);
     rv = take(r, head + 4, sizeof head - 4, err);
-    rv = rv != 0 ? rv : vxc_image_chunk_decode(head, at, &r->info, r->info.chunks, &chunk, err);
+    rv = rv != 0 ? rv : vxc_snapshot_chunk_decode(head, at, &r->info, r->info.chunks, &chunk, err);
     rv = rv != 0 ? rv : take(r, r->stored, chunk.stored_size, err);
-    rv = rv != 0 ? rv : vxc_image_chunk_check(&chunk, head, r->stored, at, err);
+    rv = rv != 0 ? rv : vxc_snapshot_chunk_check(&chunk, head, r->stored, at, err);
     rv = rv != 0 ? rv : hash(r, head, sizeof head, err);
     rv = rv != 0 ? rv : hash(r, r->stored, chunk.stored_size, err);
     if (rv == 0 && chunk.packed) {
-        rv = vxc_image_unpack(r->info.compression, &chunk, r->stored, r->raw, at, err);
+        rv = vxc_snapshot_unpack(r->info.compression, &chunk, r->stored, r->raw, at, err);
     }
     if (rv == 0) {
         *raw = vxc_slice(chunk.packed ? r->raw : r->stored, chunk.raw_size);
@@ -254,14 +258,14 @@ static int read_chunk(struct vxc_image_reader *r, const uint8_t *mark, struct vx
     return rv;
 }
 
-static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t size, uint64_t at,
-                     struct vxc_error *err)
+static int check_end(struct vxc_snapshot_reader *r, const uint8_t *bytes, uint32_t size,
+                     uint64_t at, struct vxc_error *err)
 {
-    const size_t tail = VXC_IMAGE_SHA256_SIZE + 4;
-    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+    const size_t tail = VXC_SNAPSHOT_SHA256_SIZE + 4;
+    uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
     uint8_t more;
     ssize_t more_size;
-    int rv = vxc_image_trailer_decode(bytes, size, at, &r->info, err);
+    int rv = vxc_snapshot_trailer_decode(bytes, size, at, &r->info, err);
 
     rv = rv != 0 ? rv : hash(r, bytes, size - tail, err);
     if (rv != 0) {
@@ -286,10 +290,10 @@ static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t 
     return VXC_ENOTFOUND;
 }
 
-static int read_trailer(struct vxc_image_reader *r, const uint8_t *mark, struct vxc_error *err)
+static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *mark, struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
-    uint8_t *bytes = vxc_malloc(VXC_IMAGE_TRAILER_SIZE_MAX);
+    uint8_t *bytes = vxc_malloc(VXC_SNAPSHOT_TRAILER_SIZE_MAX);
     uint32_t size;
     int rv;
 
@@ -297,31 +301,32 @@ static int read_trailer(struct vxc_image_reader *r, const uint8_t *mark, struct 
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     memcpy(bytes, mark, 4);
-    rv = take(r, bytes + 4, VXC_IMAGE_TRAILER_HEAD_SIZE - 4, err);
-    rv = rv != 0 ? rv : vxc_image_trailer_size(bytes, at, &size, err);
+    rv = take(r, bytes + 4, VXC_SNAPSHOT_TRAILER_HEAD_SIZE - 4, err);
+    rv = rv != 0 ? rv : vxc_snapshot_trailer_size(bytes, at, &size, err);
     if (rv == 0) {
-        rv = take(r, bytes + VXC_IMAGE_TRAILER_HEAD_SIZE, size - VXC_IMAGE_TRAILER_HEAD_SIZE, err);
+        rv = take(r, bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE, size - VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
+                  err);
     }
     rv = rv != 0 ? rv : check_end(r, bytes, size, at, err);
     vxc_free(bytes);
     return rv;
 }
 
-int vxc_image_reader_next(struct vxc_image_reader *reader, struct vxc_slice *raw,
-                          struct vxc_error *err)
+int vxc_snapshot_reader_next(struct vxc_snapshot_reader *reader, struct vxc_slice *raw,
+                             struct vxc_error *err)
 {
     uint8_t mark[4];
-    enum vxc_image_part part;
+    enum vxc_snapshot_part part;
     int rv;
 
     if (reader->ended != 0) {
         return reader->ended;
     }
     rv = take(reader, mark, sizeof mark, err);
-    rv = rv != 0 ? rv : vxc_image_part_of(mark, reader->offset - 4, &part, err);
+    rv = rv != 0 ? rv : vxc_snapshot_part_of(mark, reader->offset - 4, &part, err);
     if (rv == 0) {
-        rv = part == VXC_IMAGE_PART_CHUNK ? read_chunk(reader, mark, raw, err)
-                                          : read_trailer(reader, mark, err);
+        rv = part == VXC_SNAPSHOT_PART_CHUNK ? read_chunk(reader, mark, raw, err)
+                                             : read_trailer(reader, mark, err);
     }
     reader->ended = rv;
     if (rv != 0 && rv != VXC_ENOTFOUND) {

@@ -25,18 +25,18 @@
 #define IDENTITY_FOLDER "restoring" /* where the hook puts `node` */
 
 struct restore {
-    struct vxc_image_reader *reader; /* borrowed, as are the next ones */
+    struct vxc_snapshot_reader *reader; /* borrowed, as are the next ones */
     const char *folder;
     uint64_t node_id;
-    const struct vxc_image_restore_hooks *hooks;
-    const struct vxc_image_progress *progress;
+    const struct vxc_snapshot_restore_hooks *hooks;
+    const struct vxc_snapshot_progress *progress;
     int fd; /* of the folder */
     bool made;
     char *state, *log, *vote, *identity; /* paths of its parts */
     /* of the edited state */
     struct vxc_log_base base;
     struct vxc_buffer configuration;
-    struct vxc_beginning *beginning; /* the hook's; NULL = the log is empty */
+    struct vxc_restore_entry *beginning; /* the hook's; NULL = the log is empty */
 };
 
 /* NULL without memory. */
@@ -58,12 +58,12 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     int fd;
     int rv;
 
-    if (vxc_disk_open_folder(state, true, &fd) != 0) {
+    if (vxc_disk_open_directory(state, true, &fd) != 0) {
         return failed(err, "create directory", state);
     }
-    rv = vxc_image_unpack_state(r->reader, fd, state, false, r->progress, err);
+    rv = vxc_snapshot_unpack_state(r->reader, fd, state, false, r->progress, err);
     (void)close(fd); /* only read from */
-    return rv != 0 ? rv : vxc_image_check_state(state, &r->reader->info, r->progress, err);
+    return rv != 0 ? rv : vxc_snapshot_check_state(state, &r->reader->info, r->progress, err);
 }
 
 /* What the state says after the edit is where the log begins. */
@@ -123,7 +123,7 @@ static int make_log(struct restore *r, const char *path, struct vxc_error *err)
     rv = vxc_log_reset(log, &r->base, err);
     if (rv == 0 && r->hooks->begin != NULL) {
         rv = r->hooks->begin(r->hooks->data, &r->base, &r->beginning, err);
-        rv = rv != 0 ? rv : vxc_beginning_append(r->folder, log, r->beginning, err);
+        rv = rv != 0 ? rv : vxc_restore_entry_append(r->folder, log, r->beginning, err);
     }
     vxc_log_close(log);
     return rv;
@@ -160,14 +160,14 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    if (vxc_disk_sync_folder(r->fd) != 0) { /* before `node`: all the rest */
+    if (vxc_disk_sync_directory(r->fd) != 0) { /* before `node`: all the rest */
         return failed(err, "flush", r->folder);
     }
     if (renameat(r->fd, IDENTITY_FOLDER "/node", r->fd, "node") != 0) {
         return failed(err, "move the identity file into place", path);
     }
-    vxc_image_remove_folder(path);
-    return vxc_disk_sync_folder(r->fd) == 0 ? 0 : failed(err, "flush", r->folder);
+    vxc_snapshot_remove_directory(path);
+    return vxc_disk_sync_directory(r->fd) == 0 ? 0 : failed(err, "flush", r->folder);
 }
 
 /* ---- all of it ---- */
@@ -180,7 +180,7 @@ static int make_parts(struct restore *r, struct vxc_error *err)
     rv = rv != 0 ? rv : make_log(r, r->log, err);
     rv = rv != 0 ? rv : make_vote(r, r->vote, err);
     if (rv == 0 && r->beginning != NULL) {
-        rv = vxc_beginning_write(r->folder, r->beginning, err);
+        rv = vxc_restore_entry_write(r->folder, r->beginning, err);
     }
     return rv != 0 ? rv : make_node(r, r->identity, err);
 }
@@ -191,12 +191,12 @@ static void remove_parts(void *data)
     const struct restore *r = data;
 
     (void)unlinkat(r->fd, "node", 0); /* first: without it nothing starts here */
-    (void)unlinkat(r->fd, VXC_BEGINNING_FILE, 0);
-    (void)unlinkat(r->fd, VXC_BEGINNING_FILE ".part", 0);
-    vxc_image_remove_folder(r->identity);
-    vxc_image_remove_folder(r->vote);
-    vxc_image_remove_folder(r->log);
-    vxc_image_remove_folder(r->state);
+    (void)unlinkat(r->fd, VXC_RESTORE_ENTRY_FILE, 0);
+    (void)unlinkat(r->fd, VXC_RESTORE_ENTRY_FILE ".part", 0);
+    vxc_snapshot_remove_directory(r->identity);
+    vxc_snapshot_remove_directory(r->vote);
+    vxc_snapshot_remove_directory(r->log);
+    vxc_snapshot_remove_directory(r->state);
     if (r->made) {
         (void)rmdir(r->folder);
     }
@@ -234,16 +234,16 @@ static void free_names(struct restore *r)
     vxc_free(r->identity);
 }
 
-int vxc_image_restore(struct vxc_image_reader *reader, const char *folder, uint64_t node_id,
-                      const struct vxc_image_restore_hooks *hooks,
-                      const struct vxc_image_progress *progress, struct vxc_error *err)
+int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *folder, uint64_t node_id,
+                         const struct vxc_snapshot_restore_hooks *hooks,
+                         const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     struct restore r = {.reader = reader,
                         .folder = folder,
                         .node_id = node_id,
                         .hooks = hooks,
                         .progress = progress};
-    int rv = name_parts(&r) ? vxc_image_take_folder(folder, &r.fd, &r.made, err)
+    int rv = name_parts(&r) ? vxc_snapshot_take_directory(folder, &r.fd, &r.made, err)
                             : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 
     if (rv == 0) {

@@ -77,7 +77,7 @@ void vxc_scratch_close(struct vxc_scratch *s)
         s->fd = -1;
     }
     if (s->folder[0] != '\0') {
-        vxc_image_remove_folder(s->folder);
+        vxc_snapshot_remove_directory(s->folder);
         s->folder[0] = '\0';
     }
 }

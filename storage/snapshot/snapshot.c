@@ -50,11 +50,11 @@ static void give_way(uint64_t before, uint64_t after)
 
 /* Reads on to the end; what comes is written to `out` when that is a descriptor. Its first
  * `dirty_bytes_max` bytes are not written back, as far as there is spare memory. */
-static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
-                    uint64_t dirty_bytes_max, const struct vxc_image_progress *progress,
+static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path,
+                    uint64_t dirty_bytes_max, const struct vxc_snapshot_progress *progress,
                     struct vxc_error *err)
 {
-    const enum vxc_image_step step = out >= 0 ? VXC_IMAGE_EXTRACTING : VXC_IMAGE_CHECKING;
+    const enum vxc_snapshot_step step = out >= 0 ? VXC_SNAPSHOT_EXTRACTING : VXC_SNAPSHOT_CHECKING;
     const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
     const uint64_t dirty_bytes = vxc_min_u64(dirty_bytes_max, spare_bytes);
     struct vxc_disk_trickle trickle = {.step_at = dirty_bytes, .begun = dirty_bytes};
@@ -62,7 +62,7 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
     struct vxc_slice raw;
     int rv;
 
-    while ((rv = vxc_image_reader_next(r, &raw, err)) == 0) {
+    while ((rv = vxc_snapshot_reader_next(r, &raw, err)) == 0) {
         if (out >= 0 && vxc_disk_write(out, written, raw.data, raw.size) != 0) {
             return failed(err, "write", out_path);
         }
@@ -75,48 +75,50 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
         if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {
             return failed(err, "flush", out_path);
         }
-        rv = vxc_image_tell(progress, step, r->offset, r->file_size, err);
+        rv = vxc_snapshot_report_progress(progress, step, r->offset, r->file_size, err);
         if (rv != 0) {
             return rv;
         }
     }
-    return rv == VXC_ENOTFOUND ? vxc_image_tell(progress, step, r->offset, r->offset, err) : rv;
+    return rv == VXC_ENOTFOUND
+               ? vxc_snapshot_report_progress(progress, step, r->offset, r->offset, err)
+               : rv;
 }
 
 /* Closes the reader. */
-static int inspect(struct vxc_image_reader *reader, const struct vxc_image_progress *progress,
-                   struct vxc_image_info *info, struct vxc_error *err)
+static int inspect(struct vxc_snapshot_reader *reader, const struct vxc_snapshot_progress *progress,
+                   struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     const int rv = read_all(reader, -1, NULL, 0, progress, err);
 
     if (rv == 0) {
         *info = reader->info;
     }
-    vxc_image_reader_close(reader);
+    vxc_snapshot_reader_close(reader);
     return rv;
 }
 
-int vxc_image_inspect(const char *path, const struct vxc_image_progress *progress,
-                      struct vxc_image_info *info, struct vxc_error *err)
+int vxc_snapshot_inspect(const char *path, const struct vxc_snapshot_progress *progress,
+                         struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_image_reader reader;
-    const int rv = vxc_image_reader_open(path, &reader, err);
+    struct vxc_snapshot_reader reader;
+    const int rv = vxc_snapshot_reader_open(path, &reader, err);
 
     return rv != 0 ? rv : inspect(&reader, progress, info, err);
 }
 
-int vxc_image_inspect_aside(const struct vxc_aside *aside,
-                            const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                            struct vxc_error *err)
+int vxc_snapshot_inspect_aside(const struct vxc_atomic_file *aside,
+                               const struct vxc_snapshot_progress *progress,
+                               struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_image_reader reader;
+    struct vxc_snapshot_reader reader;
     const int fd = fcntl(aside->fd, F_DUPFD_CLOEXEC, 0);
     int rv;
 
     if (fd < 0) {
         return failed(err, "read back", aside->path);
     }
-    rv = vxc_image_reader_begin(fd, aside->path, &reader, err);
+    rv = vxc_snapshot_reader_begin(fd, aside->path, &reader, err);
     EVP_MD_CTX_free(reader.sha);
     reader.sha = NULL;
     return rv != 0 ? rv : inspect(&reader, progress, info, err);
@@ -133,9 +135,9 @@ static int create_state_file(int folder, const char *path, const char *part, boo
     return *unnamed ? fd : openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const char *path,
-                           bool unnamed, const struct vxc_image_progress *progress,
-                           struct vxc_error *err)
+int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int folder, const char *path,
+                              bool unnamed, const struct vxc_snapshot_progress *progress,
+                              struct vxc_error *err)
 {
     static const char part[] = "data.mdb.part";
     const int fd = create_state_file(folder, path, part, &unnamed);
@@ -157,7 +159,7 @@ int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const ch
     if (rv == 0 && !unnamed && renameat(folder, part, folder, "data.mdb") != 0) {
         rv = failed(err, "rename data.mdb.part", path);
     }
-    if (rv == 0 && vxc_disk_sync_folder(folder) != 0) {
+    if (rv == 0 && vxc_disk_sync_directory(folder) != 0) {
         rv = failed(err, "flush", path);
     }
     if (rv != 0) {
@@ -167,7 +169,7 @@ int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const ch
     return rv;
 }
 
-bool vxc_image_is_volume_entry(const char *name)
+bool vxc_snapshot_is_volume_entry(const char *name)
 {
     static const char *const names[] = {".",          "..",   "lost+found",  ".snapshot",
                                         ".snapshots", ".zfs", "aquota.user", "aquota.group"};
@@ -197,7 +199,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     }
     rewinddir(dir);
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
-        if (!vxc_image_is_volume_entry(entry->d_name)) {
+        if (!vxc_snapshot_is_volume_entry(entry->d_name)) {
             rv = vxc_error_set(err, VXC_EEXISTS,
                                "%s: the directory is not empty (it contains %s); specify an empty "
                                "or new directory",
@@ -208,7 +210,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     return rv;
 }
 
-int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_error *err)
+int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struct vxc_error *err)
 {
     struct stat status;
     const bool absent = stat(path, &status) != 0; /* or unreachable, which the open reports */
@@ -217,7 +219,7 @@ int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_
     if (!absent && !S_ISDIR(status.st_mode)) {
         return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
     }
-    if (vxc_disk_open_folder(path, true, folder) != 0) {
+    if (vxc_disk_open_directory(path, true, folder) != 0) {
         return failed(err, "open directory", path);
     }
     *made = absent;
@@ -228,7 +230,7 @@ int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_
     return rv;
 }
 
-int vxc_image_check_target(const char *path, struct vxc_error *err)
+int vxc_snapshot_check_target(const char *path, struct vxc_error *err)
 {
     char parent[PATH_MAX];
     struct stat status;
@@ -252,21 +254,21 @@ int vxc_image_check_target(const char *path, struct vxc_error *err)
                : failed(err, "create", path);
 }
 
-int vxc_image_extract(const char *path, const char *folder,
-                      const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                      struct vxc_error *err)
+int vxc_snapshot_extract(const char *path, const char *folder,
+                         const struct vxc_snapshot_progress *progress,
+                         struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_image_reader reader;
+    struct vxc_snapshot_reader reader;
     bool made;
     int fd;
-    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
+    int rv = vxc_snapshot_reader_open_input(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_take_folder(folder, &fd, &made, err);
+    rv = vxc_snapshot_take_directory(folder, &fd, &made, err);
     if (rv == 0) {
-        rv = vxc_image_unpack_state(&reader, fd, folder, true, progress, err);
+        rv = vxc_snapshot_unpack_state(&reader, fd, folder, true, progress, err);
         if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }
@@ -278,14 +280,14 @@ int vxc_image_extract(const char *path, const char *folder,
     if (rv == 0 && info != NULL) {
         *info = reader.info;
     }
-    vxc_image_reader_close(&reader);
+    vxc_snapshot_reader_close(&reader);
     return rv;
 }
 
 /* ---- checking what was unpacked ---- */
 
 struct verification {
-    const struct vxc_image_progress *progress;
+    const struct vxc_snapshot_progress *progress;
     uint64_t total;
 };
 
@@ -293,16 +295,16 @@ static bool is_canceled(const void *data)
 {
     const struct verification *v = data;
 
-    return vxc_image_tell(v->progress, VXC_IMAGE_WALKING, 0, v->total, NULL) != 0;
+    return vxc_snapshot_report_progress(v->progress, VXC_SNAPSHOT_WALKING, 0, v->total, NULL) != 0;
 }
 
-static int check_state(int fd, const char *path, const struct vxc_image_info *info,
-                       const struct vxc_image_progress *progress, struct vxc_error *err)
+static int check_state(int fd, const char *path, const struct vxc_snapshot_metadata *info,
+                       const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     const struct verification verification = {progress, info->raw_bytes};
     const struct vxc_verify_cancel cancel = {&verification, is_canceled};
     struct vxc_verify_report report;
-    int rv = vxc_image_tell(progress, VXC_IMAGE_WALKING, 0, info->raw_bytes, err);
+    int rv = vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_WALKING, 0, info->raw_bytes, err);
 
     if (rv == 0) {
         rv = vxc_verify_descriptor(fd, path, &cancel, &report, err);
@@ -311,18 +313,19 @@ static int check_state(int fd, const char *path, const struct vxc_image_info *in
         return rv;
     }
     if (report.applied_index != info->applied_index || report.digest != info->digest ||
-        report.rows != vxc_image_rows(info)) {
+        report.rows != vxc_snapshot_rows(info)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "the state does not match the snapshot header: found index %" PRIu64
                              " and %" PRIu64 " rows, expected %" PRIu64 " and %" PRIu64,
                              report.applied_index, report.rows, info->applied_index,
-                             vxc_image_rows(info));
+                             vxc_snapshot_rows(info));
     }
-    return vxc_image_tell(progress, VXC_IMAGE_WALKING, info->raw_bytes, info->raw_bytes, err);
+    return vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_WALKING, info->raw_bytes,
+                                        info->raw_bytes, err);
 }
 
-int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
-                          const struct vxc_image_progress *progress, struct vxc_error *err)
+int vxc_snapshot_check_state(const char *path, const struct vxc_snapshot_metadata *info,
+                             const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     char file[PATH_MAX + sizeof "/data.mdb"];
     int fd, rv;
@@ -337,7 +340,7 @@ int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
     return rv;
 }
 
-void vxc_image_remove_folder(const char *path)
+void vxc_snapshot_remove_directory(const char *path)
 {
     _Alignas(struct dirent64) char entries[4096]; /* opendir would want memory */
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -359,11 +362,11 @@ void vxc_image_remove_folder(const char *path)
 
 /* Unpacks into the scratch file and checks the state. */
 static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
-                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                          struct vxc_error *err)
+                          const struct vxc_snapshot_progress *progress,
+                          struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_image_reader reader;
-    int rv = vxc_image_reader_open_input(path, progress, &reader, err);
+    struct vxc_snapshot_reader reader;
+    int rv = vxc_snapshot_reader_open_input(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -381,13 +384,13 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
     if (rv == 0) {
         *info = reader.info;
     }
-    vxc_image_reader_close(&reader);
+    vxc_snapshot_reader_close(&reader);
     return rv;
 }
 
-int vxc_image_verify(const char *path, const char *scratch,
-                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                     struct vxc_error *err)
+int vxc_snapshot_verify(const char *path, const char *scratch,
+                        const struct vxc_snapshot_progress *progress,
+                        struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_scratch file;
     int rv = vxc_scratch_open(&file, scratch, err);
@@ -399,29 +402,29 @@ int vxc_image_verify(const char *path, const char *scratch,
 
 /* ---- views ---- */
 
-int vxc_image_view_open(const char *path, const char *scratch,
-                        const struct vxc_image_progress *progress, struct vxc_image_view *view,
-                        struct vxc_error *err)
+int vxc_snapshot_state_open(const char *path, const char *scratch,
+                            const struct vxc_snapshot_progress *progress,
+                            struct vxc_snapshot_state *view, struct vxc_error *err)
 {
     const struct vxc_store_options options = {.read_only = true};
     struct vxc_scratch file;
     int rv = vxc_scratch_open(&file, scratch, err);
 
-    *view = (struct vxc_image_view){0};
+    *view = (struct vxc_snapshot_state){0};
     rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, &view->info, err);
     rv = rv != 0 ? rv : vxc_scratch_open_store(&file, &options, &view->store, err);
     vxc_scratch_close(&file);
     return rv;
 }
 
-void vxc_image_view_close(struct vxc_image_view *view)
+void vxc_snapshot_state_close(struct vxc_snapshot_state *view)
 {
     vxc_store_close(view->store);
-    *view = (struct vxc_image_view){0};
+    *view = (struct vxc_snapshot_state){0};
 }
 
-int vxc_image_next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
-                          uint64_t *object_id, struct vxc_slice *body, struct vxc_error *err)
+int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
+                             uint64_t *object_id, struct vxc_slice *body, struct vxc_error *err)
 {
     struct vxc_store_cursor *cursor;
     struct vxc_row_key key;
@@ -453,13 +456,13 @@ int vxc_image_next_object(struct vxc_store *store, enum vxc_database db, uint64_
     }
 }
 
-int vxc_image_each_object(struct vxc_store *store, enum vxc_database db, void *data,
-                          int (*each)(void *data, uint64_t object_id, struct vxc_slice body),
-                          struct vxc_error *err)
+int vxc_snapshot_each_object(struct vxc_store *store, enum vxc_database db, void *data,
+                             int (*each)(void *data, uint64_t object_id, struct vxc_slice body),
+                             struct vxc_error *err)
 {
     struct vxc_slice body;
     uint64_t id;
-    int rv = vxc_image_next_object(store, db, 0, &id, &body, err);
+    int rv = vxc_snapshot_next_object(store, db, 0, &id, &body, err);
 
     while (rv == 0) {
         rv = each(data, id, body);
@@ -467,7 +470,7 @@ int vxc_image_each_object(struct vxc_store *store, enum vxc_database db, void *d
             return rv;
         }
         rv = id == UINT64_MAX ? VXC_ENOTFOUND
-                              : vxc_image_next_object(store, db, id + 1, &id, &body, err);
+                              : vxc_snapshot_next_object(store, db, id + 1, &id, &body, err);
     }
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }

@@ -21,7 +21,8 @@ static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slic
     return vxc_store_row_decode(VXC_DB_META, key, v, body, err);
 }
 
-static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_image_info *info, struct vxc_error *err)
+static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *info,
+                     struct vxc_error *err)
 {
     struct vxc_store_meta meta = {0};
     struct vxc_store_sums sums;
@@ -33,7 +34,7 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_image_info *info, str
     if (rv != 0) {
         return rv;
     }
-    if (body.size > VXC_IMAGE_CONFIGURATION_MAX) {
+    if (body.size > VXC_SNAPSHOT_CONFIGURATION_MAX) {
         return vxc_error_set(err, VXC_ECORRUPT, "the Raft configuration is too large (%zu bytes)",
                              body.size);
     }
@@ -51,8 +52,8 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_image_info *info, str
 }
 
 /* Rows and bytes of all databases. A compact copy has the same pages under other numbers. */
-static int count_databases(struct vxc_image_source *s, MDB_txn *txn, struct vxc_image_info *info,
-                           struct vxc_error *err)
+static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
+                           struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     MDB_stat stat;
 
@@ -74,7 +75,8 @@ static int count_databases(struct vxc_image_source *s, MDB_txn *txn, struct vxc_
     return 0;
 }
 
-static int describe(struct vxc_image_source *s, struct vxc_image_info *info, struct vxc_error *err)
+static int describe(struct vxc_snapshot_source *s, struct vxc_snapshot_metadata *info,
+                    struct vxc_error *err)
 {
     MDB_txn *txn;
     int rv;
@@ -100,19 +102,19 @@ static int describe(struct vxc_image_source *s, struct vxc_image_info *info, str
 
 static int on_verified(void *data, uint64_t bytes, struct vxc_error *err)
 {
-    const struct vxc_image_source *source = data;
+    const struct vxc_snapshot_source *source = data;
 
-    return vxc_image_tell(source->progress, VXC_IMAGE_CHECKING, bytes,
-                          vxc_max_u64(bytes, source->size), err);
+    return vxc_snapshot_report_progress(source->progress, VXC_SNAPSHOT_CHECKING, bytes,
+                                        vxc_max_u64(bytes, source->size), err);
 }
 
-int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *store,
-                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                          struct vxc_error *err)
+int vxc_snapshot_source_open(struct vxc_snapshot_source *source, struct vxc_store *store,
+                             const struct vxc_snapshot_progress *progress,
+                             struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    int rv = vxc_image_tell(progress, VXC_IMAGE_BEGINNING, 0, 0, err);
+    int rv = vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_STARTING, 0, 0, err);
 
-    *source = (struct vxc_image_source){.store = store, .progress = progress};
+    *source = (struct vxc_snapshot_source){.store = store, .progress = progress};
     if (rv != 0) {
         return rv;
     }

@@ -7,18 +7,18 @@
 #include "storage/snapshot/snapshot.h"
 #include "storage/state/store/copy.h"
 
-struct vxc_image_source {
-    struct vxc_store *store;                   /* borrowed */
-    const struct vxc_image_progress *progress; /* borrowed */
+struct vxc_snapshot_source {
+    struct vxc_store *store;                      /* borrowed */
+    const struct vxc_snapshot_progress *progress; /* borrowed */
     uint64_t size; /* bytes that the copy will have, about: for progress */
     struct vxc_store_copy copy;
 };
 
 /* Fills *info, except for the cluster, the node and the time, and begins the copy. On success, read
- * and end `copy`, and do not move `source`. Reports VXC_IMAGE_BEGINNING to `progress`, and
- * VXC_IMAGE_CHECKING during the first read. VXC_ECORRUPT, VXC_ECANCELED, and LMDB's errors. */
-int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *store,
-                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                          struct vxc_error *err);
+ * and end `copy`, and do not move `source`. Reports VXC_SNAPSHOT_STARTING to `progress`, and
+ * VXC_SNAPSHOT_CHECKING during the first read. VXC_ECORRUPT, VXC_ECANCELED, and LMDB's errors. */
+int vxc_snapshot_source_open(struct vxc_snapshot_source *source, struct vxc_store *store,
+                             const struct vxc_snapshot_progress *progress,
+                             struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 #endif

@@ -210,8 +210,8 @@ static int read_file(struct vxc_spool *s, uint64_t at, void *out, size_t size, u
     if (s->advised < at + size || s->advised > ahead) {
         s->advised = at + size;
     }
-    if (ahead >= s->advised + VXC_PREFETCH_REQUEST_BYTES_MAX) {
-        vxc_prefetch_file(s->fd, s->advised, ahead - s->advised);
+    if (ahead >= s->advised + VXC_CACHE_ADVICE_BYTES_MAX) {
+        vxc_cache_advice_will_need(s->fd, s->advised, ahead - s->advised);
         s->advised = ahead;
     }
     vxc_disk_drop_behind(s->fd, at, at + size);

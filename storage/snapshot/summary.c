@@ -7,12 +7,12 @@
 #include <string.h>
 
 /* The reader has opened the file and checked its header. */
-static int read_end(struct vxc_image_reader *r, struct vxc_error *err)
+static int read_end(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     const uint64_t left = r->file_size - r->offset;
     const uint32_t size =
-        left < VXC_IMAGE_TRAILER_SIZE_MAX ? (uint32_t)left : VXC_IMAGE_TRAILER_SIZE_MAX;
-    uint8_t *bytes = vxc_malloc(VXC_IMAGE_TRAILER_SIZE_MAX);
+        left < VXC_SNAPSHOT_TRAILER_SIZE_MAX ? (uint32_t)left : VXC_SNAPSHOT_TRAILER_SIZE_MAX;
+    uint8_t *bytes = vxc_malloc(VXC_SNAPSHOT_TRAILER_SIZE_MAX);
     int rv;
 
     if (bytes == NULL) {
@@ -20,15 +20,16 @@ static int read_end(struct vxc_image_reader *r, struct vxc_error *err)
     }
     rv = vxc_disk_read(r->fd, r->file_size - size, bytes, size);
     rv = rv != 0 ? vxc_error_set(err, rv, "read: %s", strerror(errno))
-                 : vxc_image_trailer_find(bytes, size, r->file_size - size, &r->info, err);
+                 : vxc_snapshot_trailer_find(bytes, size, r->file_size - size, &r->info, err);
     vxc_free(bytes);
     return rv;
 }
 
-int vxc_image_glance(const char *path, struct vxc_image_info *info, struct vxc_error *err)
+int vxc_snapshot_read_summary(const char *path, struct vxc_snapshot_metadata *info,
+                              struct vxc_error *err)
 {
-    struct vxc_image_reader reader;
-    int rv = vxc_image_reader_open(path, &reader, err);
+    struct vxc_snapshot_reader reader;
+    int rv = vxc_snapshot_reader_open(path, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -39,6 +40,6 @@ int vxc_image_glance(const char *path, struct vxc_image_info *info, struct vxc_e
     } else {
         (void)vxc_error_prefix(err, "%s", path);
     }
-    vxc_image_reader_close(&reader);
+    vxc_snapshot_reader_close(&reader);
     return rv;
 }

@@ -32,8 +32,8 @@ enum {
 static const uint8_t MAGIC[8] = "VXCPART\n";
 
 struct work {
-    struct vxc_receiver *receiver;
-    struct vxc_image_reader reader;
+    struct vxc_unpacker *receiver;
+    struct vxc_snapshot_reader reader;
     uint64_t read_offset; /* in the spool */
     int state_fd, record_fd;
 };
@@ -44,7 +44,7 @@ static const char *path_of(const char *directory, const char *name, char path[PA
     return path;
 }
 
-static int failed(const struct vxc_receiver *r, const char *doing, struct vxc_error *err)
+static int failed(const struct vxc_unpacker *r, const char *doing, struct vxc_error *err)
 {
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
                          "%s: cannot %s the received snapshot: %s", r->directory, doing,
@@ -53,9 +53,9 @@ static int failed(const struct vxc_receiver *r, const char *doing, struct vxc_er
 
 /* ---- the record ---- */
 
-void vxc_receiver_load(struct vxc_receiver *r)
+void vxc_unpacker_load(struct vxc_unpacker *r)
 {
-    uint8_t bytes[AT_HEADER + VXC_IMAGE_HEADER_SIZE_MIN + VXC_IMAGE_CONFIGURATION_MAX];
+    uint8_t bytes[AT_HEADER + VXC_SNAPSHOT_HEADER_SIZE_MIN + VXC_SNAPSHOT_CONFIGURATION_MAX];
     char path[PATH_MAX];
     const int fd = open(path_of(r->directory, "image.source", path), O_RDONLY | O_CLOEXEC);
     const ssize_t size = fd < 0 ? -1 : read(fd, bytes, sizeof bytes);
@@ -63,16 +63,16 @@ void vxc_receiver_load(struct vxc_receiver *r)
     if (fd >= 0) {
         (void)close(fd); /* read-only */
     }
-    r->position = (struct vxc_receiver_position){0};
-    r->info = (struct vxc_image_info){0};
-    if (size < AT_HEADER + VXC_IMAGE_HEADER_SIZE_MIN || memcmp(bytes, MAGIC, sizeof MAGIC) != 0 ||
-        vxc_load_u16(bytes + AT_VERSION) != VERSION ||
+    r->position = (struct vxc_unpacker_position){0};
+    r->info = (struct vxc_snapshot_metadata){0};
+    if (size < AT_HEADER + VXC_SNAPSHOT_HEADER_SIZE_MIN ||
+        memcmp(bytes, MAGIC, sizeof MAGIC) != 0 || vxc_load_u16(bytes + AT_VERSION) != VERSION ||
         vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_PEER, AT_HEADER - AT_PEER) ||
-        vxc_image_header_decode(bytes + AT_HEADER, (uint32_t)size - AT_HEADER, &r->info, NULL) !=
+        vxc_snapshot_header_decode(bytes + AT_HEADER, (uint32_t)size - AT_HEADER, &r->info, NULL) !=
             0) {
         return;
     }
-    r->position = (struct vxc_receiver_position){.peer = vxc_load_u64(bytes + AT_PEER),
+    r->position = (struct vxc_unpacker_position){.peer = vxc_load_u64(bytes + AT_PEER),
                                                  .image = vxc_load_u64(bytes + AT_IMAGE),
                                                  .offset = vxc_load_u64(bytes + AT_OFFSET),
                                                  .crc = vxc_load_u32(bytes + AT_STATE_CRC)};
@@ -85,7 +85,7 @@ static int record_header(const struct work *w, struct vxc_error *err)
     struct vxc_buffer header = {0};
     int rv = 0;
 
-    if (vxc_image_header_encode(&w->reader.info, &header) != 0) {
+    if (vxc_snapshot_header_encode(&w->reader.info, &header) != 0) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (vxc_disk_write(w->record_fd, AT_HEADER, header.data, header.size) != 0) {
         rv = failed(w->receiver, "write", err);
@@ -97,7 +97,7 @@ static int record_header(const struct work *w, struct vxc_error *err)
 /* The sender may discard what is released, so the record comes first. */
 static int record_position(const struct work *w, struct vxc_error *err)
 {
-    struct vxc_receiver *r = w->receiver;
+    struct vxc_unpacker *r = w->receiver;
     uint8_t bytes[AT_HEADER] = {0};
 
     r->position.offset = w->read_offset;
@@ -132,11 +132,11 @@ static size_t read_spool(void *data, void *out, size_t size)
 
 static int open_files(struct work *w, struct vxc_error *err)
 {
-    const struct vxc_receiver *r = w->receiver;
+    const struct vxc_unpacker *r = w->receiver;
     char path[PATH_MAX];
 
     if (r->position.offset == 0) {
-        vxc_receiver_remove(r->directory);
+        vxc_unpacker_remove(r->directory);
     }
     if (mkdir(r->directory, 0700) != 0 && errno != EEXIST) {
         return failed(r, "create a directory for", err);
@@ -153,7 +153,7 @@ static int open_files(struct work *w, struct vxc_error *err)
 /* A power failure can lose any part of what was unpacked before. */
 static int check_position(const struct work *w, struct vxc_error *err)
 {
-    struct vxc_receiver *r = w->receiver;
+    struct vxc_unpacker *r = w->receiver;
     const uint64_t end = r->info.raw_bytes;
     uint32_t crc = 0;
     uint64_t at = 0;
@@ -168,7 +168,7 @@ static int check_position(const struct work *w, struct vxc_error *err)
         crc = vxc_crc32(crc, w->reader.raw, size);
         vxc_disk_drop_behind(w->state_fd, at, at + size);
         at += size;
-        rv = vxc_image_tell(&r->progress, VXC_IMAGE_CHECKING, at, end, err);
+        rv = vxc_snapshot_report_progress(&r->progress, VXC_SNAPSHOT_CHECKING, at, end, err);
     }
     r->is_position_lost = rv == 0 && (at < end || crc != r->position.crc);
     return r->is_position_lost
@@ -178,14 +178,14 @@ static int check_position(const struct work *w, struct vxc_error *err)
 
 static int unpack_chunks(struct work *w, struct vxc_error *err)
 {
-    struct vxc_receiver *r = w->receiver;
+    struct vxc_unpacker *r = w->receiver;
     const uint64_t spare_bytes = vxc_page_cache_measure().spare_bytes;
     uint64_t at = w->reader.info.raw_bytes;
     struct vxc_disk_trickle trickle = {at, at};
     struct vxc_slice raw;
     int rv;
 
-    for (; (rv = vxc_image_reader_next(&w->reader, &raw, err)) == 0; at += raw.size) {
+    for (; (rv = vxc_snapshot_reader_next(&w->reader, &raw, err)) == 0; at += raw.size) {
         if (vxc_disk_write(w->state_fd, at, raw.data, raw.size) != 0 ||
             vxc_disk_trickle(&trickle, w->state_fd, at + raw.size) != 0) {
             return failed(r, "write", err);
@@ -196,7 +196,8 @@ static int unpack_chunks(struct work *w, struct vxc_error *err)
         r->position.crc = vxc_crc32(r->position.crc, raw.data, raw.size);
         rv = record_position(w, err);
         rv = rv != 0 ? rv
-                     : vxc_image_tell(&r->progress, VXC_IMAGE_EXTRACTING, at + raw.size, 0, err);
+                     : vxc_snapshot_report_progress(&r->progress, VXC_SNAPSHOT_EXTRACTING,
+                                                    at + raw.size, 0, err);
         if (rv != 0) {
             return rv;
         }
@@ -207,11 +208,11 @@ static int unpack_chunks(struct work *w, struct vxc_error *err)
 
 static int unpack(struct work *w, struct vxc_error *err)
 {
-    struct vxc_receiver *r = w->receiver;
+    struct vxc_unpacker *r = w->receiver;
     const bool continues = r->position.offset != 0;
-    const struct vxc_image_input input = {.data = w, .read = read_spool};
-    int rv = vxc_image_reader_attach(&input, continues ? &r->info : NULL, r->position.offset,
-                                     &w->reader, err);
+    const struct vxc_snapshot_read_input input = {.data = w, .read = read_spool};
+    int rv = vxc_snapshot_reader_attach(&input, continues ? &r->info : NULL, r->position.offset,
+                                        &w->reader, err);
 
     if (rv != 0) {
         r->is_stream_corrupt = rv == VXC_ECORRUPT;
@@ -224,31 +225,31 @@ static int unpack(struct work *w, struct vxc_error *err)
     rv = rv != 0 ? rv : continues ? check_position(w, err) : record_header(w, err);
     rv = rv != 0 ? rv : unpack_chunks(w, err);
     r->info = w->reader.info;
-    vxc_image_reader_close(&w->reader);
+    vxc_snapshot_reader_close(&w->reader);
     return rv;
 }
 
 static int publish(const struct work *w, const char *state, struct vxc_error *err)
 {
-    const struct vxc_receiver *r = w->receiver;
+    const struct vxc_unpacker *r = w->receiver;
     char path[PATH_MAX];
     int directory;
     int rv = fsync(w->state_fd) != 0 ? failed(r, "flush", err) : 0;
 
     (void)unlink(path_of(r->directory, "image.source", path)); /* a start removes it too */
-    if (rv != 0 || vxc_disk_open_folder(state, true, &directory) != 0) {
+    if (rv != 0 || vxc_disk_open_directory(state, true, &directory) != 0) {
         return rv != 0 ? rv : failed(r, "create a directory for", err);
     }
     path_of(r->directory, "image.part", path);
     if (renameat(AT_FDCWD, path, directory, "data.mdb") != 0 ||
-        vxc_disk_sync_folder(directory) != 0) {
+        vxc_disk_sync_directory(directory) != 0) {
         rv = failed(r, "rename", err);
     }
     (void)close(directory); /* read-only */
     return rv;
 }
 
-int vxc_receiver_run(struct vxc_receiver *r, struct vxc_error *err)
+int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
 {
     struct work w = {
         .receiver = r, .read_offset = r->position.offset, .state_fd = -1, .record_fd = -1};
@@ -264,14 +265,14 @@ int vxc_receiver_run(struct vxc_receiver *r, struct vxc_error *err)
     if (w.record_fd >= 0) {
         (void)close(w.record_fd);
     }
-    return rv != 0 ? rv : vxc_image_check_state(state, &r->info, &r->progress, err);
+    return rv != 0 ? rv : vxc_snapshot_check_state(state, &r->info, &r->progress, err);
 }
 
-void vxc_receiver_remove(const char *directory)
+void vxc_unpacker_remove(const char *directory)
 {
     char path[PATH_MAX];
 
     (void)unlink(path_of(directory, "image.source", path)); /* first: it vouches for the part */
-    vxc_image_remove_folder(path_of(directory, "state", path));
-    vxc_image_remove_folder(directory);
+    vxc_snapshot_remove_directory(path_of(directory, "state", path));
+    vxc_snapshot_remove_directory(directory);
 }

@@ -14,30 +14,31 @@
 #include "storage/snapshot/snapshot.h"
 #include "storage/snapshot/spool.h"
 
-struct vxc_receiver_position {
+struct vxc_unpacker_position {
     uint64_t peer, image; /* the sender, and its name for the snapshot; 0 = none */
     uint64_t offset;      /* in the snapshot */
     uint32_t crc;         /* of the state so far */
 };
 
-struct vxc_receiver {
+struct vxc_unpacker {
     const char *directory;   /* borrowed */
     struct vxc_spool *spool; /* borrowed; starts at position.offset, and is released up to it */
-    struct vxc_receiver_position position;
-    struct vxc_image_info info; /* valid if position.offset is not 0; complete at the end */
-    struct vxc_image_progress progress;
+    struct vxc_unpacker_position position;
+    struct vxc_snapshot_metadata info; /* valid if position.offset is not 0; complete at the end */
+    struct vxc_snapshot_progress progress;
     /* Decides whether the snapshot is wanted. `data` is that of `progress`. */
-    int (*check_header)(void *data, const struct vxc_image_info *info, struct vxc_error *err);
+    int (*check_header)(void *data, const struct vxc_snapshot_metadata *info,
+                        struct vxc_error *err);
     /* After a failure: the stream was corrupt, or the recorded position was lost. */
     bool is_stream_corrupt, is_position_lost;
 };
 
 /* Sets `position` and `info` from the record, or clears them if there is no valid one. */
-void vxc_receiver_load(struct vxc_receiver *receiver);
+void vxc_unpacker_load(struct vxc_unpacker *receiver);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */
-int vxc_receiver_run(struct vxc_receiver *receiver, struct vxc_error *err);
+int vxc_unpacker_run(struct vxc_unpacker *receiver, struct vxc_error *err);
 /* Removes the directory, as far as that is possible. */
-void vxc_receiver_remove(const char *directory);
+void vxc_unpacker_remove(const char *directory);
 
 #endif

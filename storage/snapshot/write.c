@@ -11,10 +11,10 @@
 
 struct writer {
     struct vxc_store *store; /* borrowed */
-    const struct vxc_image_progress *progress;
-    struct vxc_image_sink sink;
-    struct vxc_image_source source;
-    struct vxc_image_info *info; /* borrowed */
+    const struct vxc_snapshot_progress *progress;
+    struct vxc_snapshot_sink sink;
+    struct vxc_snapshot_source source;
+    struct vxc_snapshot_metadata *info; /* borrowed */
     EVP_MD_CTX *sha;
     uint8_t *raw;
     uint8_t *stored;
@@ -35,7 +35,7 @@ static int put(struct writer *w, const void *bytes, size_t size, struct vxc_erro
 static int put_header(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
-    int rv = vxc_image_header_encode(w->info, &bytes);
+    int rv = vxc_snapshot_header_encode(w->info, &bytes);
 
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : put(w, bytes.data, bytes.size, err);
     vxc_buffer_free(&bytes);
@@ -44,27 +44,27 @@ static int put_header(struct writer *w, struct vxc_error *err)
 
 static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
 {
-    struct vxc_image_chunk chunk = {.number = (uint32_t)w->info->chunks, .raw_size = raw_size};
-    uint8_t *stored = w->stored + VXC_IMAGE_CHUNK_HEAD_SIZE;
+    struct vxc_snapshot_chunk chunk = {.number = (uint32_t)w->info->chunks, .raw_size = raw_size};
+    uint8_t *stored = w->stored + VXC_SNAPSHOT_CHUNK_HEAD_SIZE;
 
-    chunk.packed = vxc_image_pack(w->info->compression, w->raw, raw_size, stored,
-                                  vxc_image_stored_size_max(w->info), &chunk.stored_size);
+    chunk.packed = vxc_snapshot_pack(w->info->compression, w->raw, raw_size, stored,
+                                     vxc_snapshot_stored_size_max(w->info), &chunk.stored_size);
     if (!chunk.packed) {
         chunk.stored_size = raw_size;
         memcpy(stored, w->raw, raw_size);
     }
-    vxc_image_chunk_encode(&chunk, stored, w->stored);
+    vxc_snapshot_chunk_encode(&chunk, stored, w->stored);
     w->info->chunks++;
     w->info->raw_bytes += raw_size;
-    return put(w, w->stored, VXC_IMAGE_CHUNK_HEAD_SIZE + chunk.stored_size, err);
+    return put(w, w->stored, VXC_SNAPSHOT_CHUNK_HEAD_SIZE + chunk.stored_size, err);
 }
 
 static int tell_written(struct writer *w, uint64_t expected, struct vxc_error *err)
 {
     const uint64_t done = w->info->raw_bytes;
 
-    return vxc_image_tell(w->progress, VXC_IMAGE_WRITING, done, done < expected ? expected : done,
-                          err);
+    return vxc_snapshot_report_progress(w->progress, VXC_SNAPSHOT_WRITING, done,
+                                        done < expected ? expected : done, err);
 }
 
 static int put_chunks(struct writer *w, struct vxc_error *err)
@@ -88,13 +88,13 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
 static int put_trailer(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
-    int rv = vxc_image_trailer_begin(w->info, &bytes);
+    int rv = vxc_snapshot_trailer_begin(w->info, &bytes);
 
     if (rv == 0 && (EVP_DigestUpdate(w->sha, bytes.data, bytes.size) != 1 ||
                     EVP_DigestFinal_ex(w->sha, w->info->sha256, NULL) != 1)) {
         rv = VXC_ENOMEM;
     }
-    rv = rv != 0 ? rv : vxc_image_trailer_seal(w->info->sha256, &bytes);
+    rv = rv != 0 ? rv : vxc_snapshot_trailer_seal(w->info->sha256, &bytes);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "out of memory");
     } else {
@@ -110,13 +110,13 @@ static int write_all(struct writer *w, struct vxc_error *err)
     int rv;
 
     w->raw = vxc_malloc(w->info->chunk_size);
-    w->stored = vxc_malloc(VXC_IMAGE_CHUNK_HEAD_SIZE + vxc_image_stored_size_max(w->info));
+    w->stored = vxc_malloc(VXC_SNAPSHOT_CHUNK_HEAD_SIZE + vxc_snapshot_stored_size_max(w->info));
     w->sha = EVP_MD_CTX_new();
     if (w->raw == NULL || w->stored == NULL || w->sha == NULL ||
         EVP_DigestInit_ex(w->sha, EVP_sha256(), NULL) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = vxc_image_source_open(&w->source, w->store, w->progress, w->info, err);
+    rv = vxc_snapshot_source_open(&w->source, w->store, w->progress, w->info, err);
     if (rv != 0) {
         return rv;
     }
@@ -126,25 +126,25 @@ static int write_all(struct writer *w, struct vxc_error *err)
     return rv != 0 ? rv : put_trailer(w, err);
 }
 
-int vxc_image_stream(struct vxc_store *store, struct vxc_image_sink sink,
-                     const struct vxc_image_write_options *options,
-                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                     struct vxc_error *err)
+int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
+                        const struct vxc_snapshot_write_options *options,
+                        const struct vxc_snapshot_progress *progress,
+                        struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct writer w = {.store = store, .sink = sink, .progress = progress, .info = info};
     int rv;
 
-    *info = (struct vxc_image_info){.version = VXC_IMAGE_VERSION,
-                                    .compression = options->compression,
-                                    .chunk_size = options->chunk_size == 0 ? VXC_IMAGE_CHUNK_SIZE
-                                                                           : options->chunk_size,
-                                    .node_id = options->node_id,
-                                    .origin = options->origin,
-                                    .saved_at_us = options->saved_at_us};
+    *info = (struct vxc_snapshot_metadata){
+        .version = VXC_SNAPSHOT_VERSION,
+        .compression = options->compression,
+        .chunk_size = options->chunk_size == 0 ? VXC_SNAPSHOT_CHUNK_SIZE : options->chunk_size,
+        .node_id = options->node_id,
+        .origin = options->origin,
+        .saved_at_us = options->saved_at_us};
     memcpy(info->cluster_id, options->cluster_id, sizeof info->cluster_id);
-    vxc_check((unsigned)info->compression < VXC_IMAGE_COMPRESSIONS);
-    vxc_check(info->chunk_size >= VXC_IMAGE_CHUNK_SIZE_MIN);
-    vxc_check(info->chunk_size <= VXC_IMAGE_CHUNK_SIZE_MAX);
+    vxc_check((unsigned)info->compression < VXC_SNAPSHOT_CODECS);
+    vxc_check(info->chunk_size >= VXC_SNAPSHOT_CHUNK_SIZE_MIN);
+    vxc_check(info->chunk_size <= VXC_SNAPSHOT_CHUNK_SIZE_MAX);
     rv = write_all(&w, err);
     EVP_MD_CTX_free(w.sha);
     vxc_free(w.stored);
@@ -154,39 +154,40 @@ int vxc_image_stream(struct vxc_store *store, struct vxc_image_sink sink,
 
 /* ---- to a file ---- */
 
-int vxc_image_publish(struct vxc_aside *aside, const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
-                      const struct vxc_image_progress *progress, struct vxc_error *err)
+int vxc_snapshot_publish(struct vxc_atomic_file *aside,
+                         const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                         const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
-    struct vxc_image_info info;
-    int rv = vxc_aside_flush(aside, err);
+    struct vxc_snapshot_metadata info;
+    int rv = vxc_atomic_file_flush(aside, err);
 
-    rv = rv != 0 ? rv : vxc_image_inspect_aside(aside, progress, &info, err);
+    rv = rv != 0 ? rv : vxc_snapshot_inspect_aside(aside, progress, &info, err);
     if (rv == 0 && memcmp(info.sha256, sha256, sizeof info.sha256) != 0) {
         rv = vxc_error_set(err, VXC_ECORRUPT,
                            "%s: checksum mismatch: the file differs from the node's snapshot",
                            aside->path);
     }
-    return rv != 0 ? rv : vxc_aside_publish(aside, err);
+    return rv != 0 ? rv : vxc_atomic_file_publish(aside, err);
 }
 
 static int put_aside(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
-    return vxc_aside_write(data, bytes, size, err);
+    return vxc_atomic_file_write(data, bytes, size, err);
 }
 
-int vxc_image_write(struct vxc_store *store, const char *path,
-                    const struct vxc_image_write_options *options,
-                    const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                    struct vxc_error *err)
+int vxc_snapshot_write(struct vxc_store *store, const char *path,
+                       const struct vxc_snapshot_write_options *options,
+                       const struct vxc_snapshot_progress *progress,
+                       struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_aside aside;
-    const struct vxc_image_sink sink = {&aside, put_aside};
-    struct vxc_image_info written;
-    int rv = vxc_aside_open_destination(&aside, path, err);
+    struct vxc_atomic_file aside;
+    const struct vxc_snapshot_sink sink = {&aside, put_aside};
+    struct vxc_snapshot_metadata written;
+    int rv = vxc_atomic_file_open_destination(&aside, path, err);
 
-    rv = rv != 0 ? rv : vxc_image_stream(store, sink, options, progress, &written, err);
-    rv = rv != 0 ? rv : vxc_image_publish(&aside, written.sha256, progress, err);
-    vxc_aside_close(&aside);
+    rv = rv != 0 ? rv : vxc_snapshot_stream(store, sink, options, progress, &written, err);
+    rv = rv != 0 ? rv : vxc_snapshot_publish(&aside, written.sha256, progress, err);
+    vxc_atomic_file_close(&aside);
     if (rv == 0 && info != NULL) {
         *info = written;
     }

@@ -42,7 +42,7 @@ void vxc_read_ahead_deinit(struct vxc_read_ahead *ahead)
 
 static size_t region_bytes(const struct vxc_read_ahead *ahead)
 {
-    return ahead->fits ? VXC_PREFETCH_REQUEST_BYTES_MAX : REGION_BYTES;
+    return ahead->fits ? VXC_CACHE_ADVICE_BYTES_MAX : REGION_BYTES;
 }
 
 /* The table remembers about as many regions as can stay cached. */
@@ -61,7 +61,7 @@ static void configure(struct vxc_read_ahead *ahead)
     }
     ahead->configure_at_pages = ahead->pages + CONFIGURE_PAGES;
     ahead->credit_bytes_max = memory / MEMORY_DIVISOR;
-    count = (size_t)vxc_min_u64(memory / VXC_PREFETCH_REQUEST_BYTES_MAX + 2, REGIONS_MAX);
+    count = (size_t)vxc_min_u64(memory / VXC_CACHE_ADVICE_BYTES_MAX + 2, REGIONS_MAX);
     if (ahead->regions == NULL || count != ahead->region_count) {
         vxc_free(ahead->regions);
         ahead->regions = vxc_calloc(count, sizeof *ahead->regions);

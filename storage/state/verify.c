@@ -393,7 +393,7 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
     }
     vxc_read_ahead_step(&w->ahead, &w->leaf, k, v);
     if (v.mv_size > w->store->page_size) {
-        vxc_prefetch(v.mv_data, (size_t)v.mv_size);
+        vxc_cache_advice_will_need_mapped(v.mv_data, (size_t)v.mv_size);
     }
     return on_row(&w->tally, vxc_slice_of_string(name), vxc_slice(k.mv_data, (size_t)k.mv_size),
                   vxc_slice(v.mv_data, (size_t)v.mv_size), err) == 0

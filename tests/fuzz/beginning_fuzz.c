@@ -13,14 +13,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void read_record(const uint8_t *data, size_t size)
 {
     struct vxc_buffer again = {0};
-    struct vxc_beginning beginning;
-    struct vxc_beginning copy;
+    struct vxc_restore_entry beginning;
+    struct vxc_restore_entry copy;
 
-    if (vxc_beginning_decode(vxc_slice(data, size), &beginning) != 0) {
+    if (vxc_restore_entry_decode(vxc_slice(data, size), &beginning) != 0) {
         return;
     }
-    if (vxc_beginning_encode(&beginning, &again) != 0 ||
-        vxc_beginning_decode(vxc_buffer_slice(&again), &copy) != 0 ||
+    if (vxc_restore_entry_encode(&beginning, &again) != 0 ||
+        vxc_restore_entry_decode(vxc_buffer_slice(&again), &copy) != 0 ||
         copy.index != beginning.index || copy.term != beginning.term ||
         copy.token != beginning.token || copy.token_at != beginning.token_at ||
         copy.started != beginning.started || !vxc_slice_equal(copy.entry, beginning.entry)) {
@@ -31,10 +31,10 @@ static void read_record(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    uint8_t fixed[VXC_BEGINNING_SIZE_MAX];
+    uint8_t fixed[VXC_RESTORE_ENTRY_SIZE_MAX];
 
     read_record(data, size);
-    if (size >= VXC_BEGINNING_HEAD_SIZE && size <= sizeof fixed) {
+    if (size >= VXC_RESTORE_ENTRY_HEAD_SIZE && size <= sizeof fixed) {
         memcpy(fixed, data, size);
         vxc_store_u32(fixed + 8, vxc_crc32(0, fixed + 12, size - 12));
         read_record(fixed, size);

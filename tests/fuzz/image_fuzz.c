@@ -33,26 +33,26 @@ static size_t read_piece(void *data, void *out, size_t size)
     return size;
 }
 
-static int read_to_end(struct vxc_image_reader *reader)
+static int read_to_end(struct vxc_snapshot_reader *reader)
 {
     struct vxc_error err;
     struct vxc_slice raw;
     int rv;
 
-    while ((rv = vxc_image_reader_next(reader, &raw, &err)) == 0) {
+    while ((rv = vxc_snapshot_reader_next(reader, &raw, &err)) == 0) {
         if (raw.size == 0 || raw.size > reader->info.chunk_size) {
             abort();
         }
     }
-    vxc_image_reader_close(reader);
+    vxc_snapshot_reader_close(reader);
     return rv;
 }
 
 static void read_image(const uint8_t *data, size_t size)
 {
     struct stream stream = {data, size, size == 0 ? 1 : (size_t)data[0] * 7 + 1};
-    const struct vxc_image_input input = {&stream, read_piece};
-    struct vxc_image_reader reader;
+    const struct vxc_snapshot_read_input input = {&stream, read_piece};
+    struct vxc_snapshot_reader reader;
     struct vxc_error err;
     int of_file, of_stream;
     int fd = memfd_create("image", MFD_CLOEXEC);
@@ -60,9 +60,9 @@ static void read_image(const uint8_t *data, size_t size)
     if (fd < 0 || write(fd, data, size) != (ssize_t)size) {
         abort();
     }
-    of_file = vxc_image_reader_begin(fd, "fuzz", &reader, &err);
+    of_file = vxc_snapshot_reader_begin(fd, "fuzz", &reader, &err);
     of_file = of_file != 0 ? of_file : read_to_end(&reader);
-    of_stream = vxc_image_reader_attach(&input, NULL, 0, &reader, &err);
+    of_stream = vxc_snapshot_reader_attach(&input, NULL, 0, &reader, &err);
     if (of_file != (of_stream != 0 ? of_stream : read_to_end(&reader))) {
         abort();
     }
@@ -74,27 +74,27 @@ static void put_checksums_right(uint8_t *bytes, size_t size)
     size_t at;
     uint32_t header;
 
-    if (size < VXC_IMAGE_PREFIX_SIZE) {
+    if (size < VXC_SNAPSHOT_PREFIX_SIZE) {
         return;
     }
     memcpy(bytes, "VXCIMAGE", 8);
     header = vxc_load_u32(bytes + 12);
-    if (header < VXC_IMAGE_PREFIX_SIZE || header > size) {
+    if (header < VXC_SNAPSHOT_PREFIX_SIZE || header > size) {
         return;
     }
     vxc_store_u32(bytes + 8, vxc_crc32(0, bytes + 12, header - 12));
     at = header;
-    while (size - at >= VXC_IMAGE_CHUNK_HEAD_SIZE && memcmp(bytes + at, "CHNK", 4) == 0) {
+    while (size - at >= VXC_SNAPSHOT_CHUNK_HEAD_SIZE && memcmp(bytes + at, "CHNK", 4) == 0) {
         uint32_t stored = vxc_load_u32(bytes + at + 16);
 
-        if (stored > size - at - VXC_IMAGE_CHUNK_HEAD_SIZE) {
+        if (stored > size - at - VXC_SNAPSHOT_CHUNK_HEAD_SIZE) {
             return;
         }
         vxc_store_u32(bytes + at + 4,
-                      vxc_crc32(0, bytes + at + 8, VXC_IMAGE_CHUNK_HEAD_SIZE - 8 + stored));
-        at += VXC_IMAGE_CHUNK_HEAD_SIZE + stored;
+                      vxc_crc32(0, bytes + at + 8, VXC_SNAPSHOT_CHUNK_HEAD_SIZE - 8 + stored));
+        at += VXC_SNAPSHOT_CHUNK_HEAD_SIZE + stored;
     }
-    if (size - at > VXC_IMAGE_TRAILER_HEAD_SIZE) {
+    if (size - at > VXC_SNAPSHOT_TRAILER_HEAD_SIZE) {
         uint32_t trailer = vxc_load_u32(bytes + at + 4);
 
         if (trailer >= 12 && trailer <= size - at) {

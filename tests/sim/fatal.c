@@ -74,7 +74,7 @@ _Noreturn void vxc_fatal(const char *format, ...)
     end("fatal", text);
 }
 
-_Noreturn void vxc_fatal_damage(const char *format, ...)
+_Noreturn void vxc_fatal_corruption(const char *format, ...)
 {
     char text[1024];
     va_list args;

@@ -110,7 +110,7 @@ static void offer(struct node *node, void *data)
 {
     const struct image *image = data;
 
-    vxc_replica_offer_image(node->replica, image->peer, &image->base);
+    vxc_replica_offer_snapshot(node->replica, image->peer, &image->base);
 }
 
 static void on_make(struct world *world, void *subject, uint64_t number)
@@ -247,7 +247,7 @@ static void restart_replica(struct node *node, void *data)
 
 static void report_lack(struct node *node, void *data)
 {
-    vxc_replica_lack_image(node->replica, *(const int *)data);
+    vxc_replica_lack_snapshot(node->replica, *(const int *)data);
 }
 
 static void install(struct node *node)
@@ -282,11 +282,11 @@ static void step(struct node *node)
     enum vxc_installer_action action;
 
     do {
-        struct vxc_installer_view view = {.now_ms = node_clock_ms(node),
-                                          .awaits_snapshot =
-                                              node->up && vxc_replica_awaits_image(node->replica),
-                                          .fetch = node->fetch.state,
-                                          .fetch_error = node->fetch.error};
+        struct vxc_installer_view view = {
+            .now_ms = node_clock_ms(node),
+            .awaits_snapshot = node->up && vxc_replica_awaits_snapshot(node->replica),
+            .fetch = node->fetch.state,
+            .fetch_error = node->fetch.error};
         int lack = 0;
 
         follow_installer(node);

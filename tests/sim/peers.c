@@ -47,7 +47,7 @@ static size_t size_of(const struct vxc_peer_message *message)
         for (uint32_t i = 0; i < message->engine.append.count; i++) {
             size += message->engine.append.entries[i].payload.size;
         }
-    } else if (message->engine.type == VXC_ENGINE_IMAGE) {
+    } else if (message->engine.type == VXC_ENGINE_SNAPSHOT) {
         size = message->engine.image.configuration.size;
     }
     return size;
@@ -94,7 +94,7 @@ static struct letter *seal(struct world *world, uint64_t from, uint64_t to,
             letter->entries[i].payload = keep(&at, letter->entries[i].payload);
         }
         engine->append.entries = letter->entries;
-    } else if (engine->type == VXC_ENGINE_IMAGE) {
+    } else if (engine->type == VXC_ENGINE_SNAPSHOT) {
         engine->image.configuration = keep(&at, engine->image.configuration);
     }
     return letter;

@@ -38,15 +38,17 @@ static int run_init(struct vxc_cli *cli)
     if (rv != 0) {
         return fail(cli, rv, &err);
     }
-    vxc_cli_say(cli,
-                "created %s/node for the nodes (vxcd --tls), and %s/admin and %s/client for "
-                "clients (vxc --tls)",
-                dir, dir, dir);
-    vxc_cli_say(cli, "clients with a token need only %s/trust, which holds no key", dir);
-    vxc_cli_say(cli,
-                "%s/ca/ca.key is the CA's private key: keep it safe; it is needed only to issue "
-                "certificates",
-                dir);
+    vxc_cli_print_message(
+        cli,
+        "created %s/node for the nodes (vxcd --tls), and %s/admin and %s/client for "
+        "clients (vxc --tls)",
+        dir, dir, dir);
+    vxc_cli_print_message(cli, "clients with a token need only %s/trust, which holds no key", dir);
+    vxc_cli_print_message(
+        cli,
+        "%s/ca/ca.key is the CA's private key: keep it safe; it is needed only to issue "
+        "certificates",
+        dir);
     return VXC_EXIT_DONE;
 }
 
@@ -64,19 +66,22 @@ static int run_issue(struct vxc_cli *cli)
         return fail(cli, rv, &err);
     }
     if (order.key_is_kept) {
-        vxc_cli_say(cli, "renewed the certificate with the same key; if that key is compromised or "
-                         "revoked, run this command again with --new-key");
+        vxc_cli_print_message(
+            cli, "renewed the certificate with the same key; if that key is compromised or "
+                 "revoked, run this command again with --new-key");
     } else if (order.key_was_refused) {
-        vxc_cli_say(cli, "generated a new key because the previous one is revoked: deploy tls.key "
-                         "together with tls.crt");
+        vxc_cli_print_message(
+            cli, "generated a new key because the previous one is revoked: deploy tls.key "
+                 "together with tls.crt");
     } else if (order.replaced[0] != '\0') {
-        vxc_cli_say(cli,
-                    "deploy tls.key together with tls.crt; the previous key stays valid until you "
-                    "revoke it: vxc cert refuse %s",
-                    order.replaced);
+        vxc_cli_print_message(
+            cli,
+            "deploy tls.key together with tls.crt; the previous key stays valid until you "
+            "revoke it: vxc cert refuse %s",
+            order.replaced);
     }
     if (order.authority_is_added) {
-        vxc_cli_say(cli, "appended the issuing CA to ca.crt, which did not contain it");
+        vxc_cli_print_message(cli, "appended the issuing CA to ca.crt, which did not contain it");
     }
     return VXC_EXIT_DONE;
 }
@@ -103,13 +108,15 @@ static void show_one(void *data, const struct vxc_tls_certificate *one)
     vxc_out_text(&cli->out, one->fingerprint);
     vxc_out_end_row(&cli->out);
     if (one->until_s <= now_s) {
-        vxc_cli_say(cli, "%s: the certificate %s has expired", one->file, one->names);
+        vxc_cli_print_message(cli, "%s: the certificate %s has expired", one->file, one->names);
     } else if (one->from_s > now_s) {
-        vxc_cli_say(cli, "%s: the certificate %s is not yet valid", one->file, one->names);
+        vxc_cli_print_message(cli, "%s: the certificate %s is not yet valid", one->file,
+                              one->names);
     } else if (one->limits_chain) {
         vxc_utc_text(one->until_s, until);
-        vxc_cli_say(cli, "%s: the certificate chain is valid only until the CA %s expires, at %s",
-                    one->file, one->names, until);
+        vxc_cli_print_message(
+            cli, "%s: the certificate chain is valid only until the CA %s expires, at %s",
+            one->file, one->names, until);
     }
 }
 
@@ -226,7 +233,7 @@ static void record_refusal(struct vxc_cli *cli, const char *key)
         vxc_cli_warn("cannot record the revoked key: %s", err.text);
     }
     if (rv != 0) {
-        vxc_cli_say(
+        vxc_cli_print_message(
             cli,
             "issue the replacement certificate with a new key: vxc cert issue DIR NAME --new-key");
     }
@@ -257,7 +264,7 @@ static int run_refuse(struct vxc_cli *cli)
     }
     record_refusal(cli, first.key);
     if (without_key == VXC_ECONFLICT) {
-        vxc_cli_say(
+        vxc_cli_print_message(
             cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
             VXC_USER_KEY, first.key);
     } else if (without_key != 0) { /* also when quiet */
@@ -265,9 +272,9 @@ static int run_refuse(struct vxc_cli *cli)
             "other certificates for the same key are still accepted, because revoking a key needs "
             "state format 3; run this command again when all members are upgraded");
     }
-    vxc_cli_say(cli, "revoked the certificate %s%s; to undo this, run: vxc user remove %s",
-                first.names, without_key == 0 ? " and all other certificates for its key" : "",
-                name);
+    vxc_cli_print_message(
+        cli, "revoked the certificate %s%s; to undo this, run: vxc user remove %s", first.names,
+        without_key == 0 ? " and all other certificates for its key" : "", name);
     return VXC_EXIT_DONE;
 }
 

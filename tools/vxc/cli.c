@@ -27,7 +27,7 @@ static void say(const char *format, va_list args)
     (void)fputc('\n', stderr);
 }
 
-void vxc_cli_say(const struct vxc_cli *cli, const char *format, ...)
+void vxc_cli_print_message(const struct vxc_cli *cli, const char *format, ...)
 {
     va_list args;
     if (!cli->quiet) {

@@ -273,7 +273,8 @@ struct vxc_cli {
     struct vxc_out out;
     struct vxc_client *client; /* made on demand */
     struct vxc_keep *keep;     /* NULL = the process runs only this command */
-    struct vxc_kept *place;    /* where the client comes from; NULL = it is this command's own */
+    struct vxc_client_cache_slot
+        *place;                /* where the client comes from; NULL = it is this command's own */
     struct vxc_chosen *chosen; /* the context (context/context.h); NULL = none */
     struct vxc_reply kept;     /* of the last call; freed at the end */
     char endpoints[1024];
@@ -303,7 +304,7 @@ const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id);
 
 /* ---- messages; all go to stderr and begin with "vxc: " ---- */
 
-void vxc_cli_say(const struct vxc_cli *cli, const char *format, ...)
+void vxc_cli_print_message(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* not when quiet */
 void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* only when verbose */

@@ -377,7 +377,7 @@ static void describe_entry(struct vxc_typed *typed, const struct vxc_request *re
                           vxc_value_tag_name(typed->other_tag));
     }
     if (text.size > 0) {
-        vxc_cli_say(typed->cli, "%.*s", (int)text.size - 2, (const char *)text.data + 2);
+        vxc_cli_print_message(typed->cli, "%.*s", (int)text.size - 2, (const char *)text.data + 2);
     }
     vxc_buffer_free(&text);
 }

@@ -54,7 +54,7 @@ static int exit_status(int code)
 static void say(int stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void say(int stream, const char *format, ...)
 {
-    char line[VXC_SAY_SIZE_MAX];
+    char line[VXC_ASYNC_OUTPUT_SIZE_MAX];
     va_list args;
     int size;
 
@@ -63,9 +63,9 @@ static void say(int stream, const char *format, ...)
     va_end(args);
     if (size >= 0) {
         const size_t used = (size_t)size < sizeof line - 2 ? (size_t)size : sizeof line - 2;
-        vxc_say_tame(line);
+        vxc_async_output_tame(line);
         line[used] = '\n';
-        vxc_say(stream, line, used + 1, NULL);
+        vxc_async_output_write(stream, line, used + 1, NULL);
     }
 }
 
@@ -138,7 +138,7 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
         return;
     }
     (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before a start */
-    (void)vxc_say_rest(STDERR_FILENO, ORDER_MS);
+    (void)vxc_async_output_rest(STDERR_FILENO, ORDER_MS);
     say(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(), stats.node_id,
         config->data, beginnings[stats.beginning]);
     const char *role = vxc_role_for_display(stats.role, isatty(STDOUT_FILENO) == 1);
@@ -167,7 +167,7 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     }
     say(STDOUT_FILENO, "listening on %s, ready in %" PRIu64 " ms", vxc_node_address(node),
         stats.ready_ms);
-    (void)vxc_say_rest(STDOUT_FILENO, ORDER_MS);
+    (void)vxc_async_output_rest(STDOUT_FILENO, ORDER_MS);
 }
 
 /* If the holder of the admin port also has the data directory, that is the better explanation. */

@@ -160,7 +160,8 @@ static void report(struct notify *n, char line[STATUS_MAX], bool completes_start
     const bool sends_ready = completes_start && !is_ready;
     char message[MESSAGE_MAX];
 
-    vxc_say_tame(line); /* it may quote a peer, and a newline would begin another assignment */
+    vxc_async_output_tame(
+        line); /* it may quote a peer, and a newline would begin another assignment */
     if (strcmp(line, n->line) != 0 || sends_ready) {
         (void)snprintf(message, sizeof message, "%sSTATUS=%s\n", sends_ready ? "READY=1\n" : "",
                        line);
@@ -218,10 +219,10 @@ void notify_failure(int errnum, const char *text)
     if (getenv("NOTIFY_SOCKET") == NULL) {
         return;
     }
-    (void)vxc_say_rest(STDERR_FILENO,
-                       LOG_FLUSH_MS); /* the init script prints the server log next */
+    (void)vxc_async_output_rest(STDERR_FILENO,
+                                LOG_FLUSH_MS); /* the init script prints the server log next */
     (void)snprintf(message, sizeof message, "ERRNO=%d\nSTATUS=%s", errnum, text);
-    vxc_say_tame(strchr(message, '\n') + 1);
+    vxc_async_output_tame(strchr(message, '\n') + 1);
     is_quiet = true; /* the error stays the last line */
     (void)tell(message);
 }

@@ -59,7 +59,7 @@ static void end_start(int number)
 {
     vxc_logger_event(&logger, VXC_LOGGED_STOPPED, "signal=SIG%s during=start",
                      sigabbrev_np(number));
-    (void)vxc_say_rest(STDERR_FILENO, 1000);
+    (void)vxc_async_output_rest(STDERR_FILENO, 1000);
     _exit(0); /* as after a power cut: nothing was promised to anybody yet */
 }
 

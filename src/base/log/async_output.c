@@ -19,10 +19,10 @@ enum {
 
 /* Bytes of the ring up to which each kind of line may fill it. */
 enum fill {
-    FILL_ORDINARY = VXC_SAY_QUEUE_SIZE,
-    FILL_AUDIT = FILL_ORDINARY + VXC_SAY_AUDIT_SIZE,
-    FILL_OPERATOR = FILL_AUDIT + VXC_SAY_OPERATOR_SIZE,
-    FILL_LAST_WORDS = FILL_OPERATOR + VXC_SAY_SIZE_MAX,
+    FILL_ORDINARY = VXC_ASYNC_OUTPUT_QUEUE_SIZE,
+    FILL_AUDIT = FILL_ORDINARY + VXC_ASYNC_OUTPUT_AUDIT_SIZE,
+    FILL_OPERATOR = FILL_AUDIT + VXC_ASYNC_OUTPUT_OPERATOR_SIZE,
+    FILL_LAST_WORDS = FILL_OPERATOR + VXC_ASYNC_OUTPUT_SIZE_MAX,
     RING_SIZE = FILL_LAST_WORDS
 };
 
@@ -44,7 +44,7 @@ struct stream {
     size_t head, used;
     uint64_t taken;        /* bytes that were written or given up, since the start */
     struct count left_out; /* lines that nobody has been told of */
-    vxc_say_left_out_cb tell;
+    vxc_async_output_left_out_cb tell;
     /* lines are left out until all that is queued is written, so that they are one gap */
     bool full;
     bool failed;   /* by the last write */
@@ -85,9 +85,9 @@ static void push(struct stream *s, const char *bytes, size_t size)
 }
 
 /* As many whole lines as one write can carry, so that no other program's words come in between. */
-static size_t pop(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
+static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
-    size_t size = s->used < VXC_SAY_SIZE_MAX ? s->used : VXC_SAY_SIZE_MAX;
+    size_t size = s->used < VXC_ASYNC_OUTPUT_SIZE_MAX ? s->used : VXC_ASYNC_OUTPUT_SIZE_MAX;
     const size_t first = size < RING_SIZE - s->head ? size : RING_SIZE - s->head;
 
     memcpy(batch, s->ring + s->head, first);
@@ -163,14 +163,15 @@ static void write_batch(struct stream *s, const char *batch, size_t size, struct
 
 /* Where lines are missing, their number stands: behind what was queued before them, or, when they
  * could not be written, before what can be. */
-static void tell_left_out(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
+static void tell_left_out(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
     const struct count count = s->left_out;
 
     s->left_out = (struct count){0};
     s->full = false;
     if (s->tell != NULL) {
-        write_batch(s, batch, s->tell(batch, VXC_SAY_SIZE_MAX, count.lines, count.audit_lines),
+        write_batch(s, batch,
+                    s->tell(batch, VXC_ASYNC_OUTPUT_SIZE_MAX, count.lines, count.audit_lines),
                     count);
     }
 }
@@ -178,7 +179,7 @@ static void tell_left_out(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
 static void *run(void *data)
 {
     struct stream *s = data;
-    char batch[VXC_SAY_SIZE_MAX];
+    char batch[VXC_ASYNC_OUTPUT_SIZE_MAX];
 
     (void)pthread_setname_np(pthread_self(), "vxc-say"); /* for people who look at threads */
     (void)pthread_mutex_lock(&s->lock);
@@ -250,7 +251,7 @@ static void begin(void)
 /* ---- for others ---- */
 
 static void put(struct stream *s, const char *lines, size_t size, enum fill fill,
-                vxc_say_left_out_cb left_out)
+                vxc_async_output_left_out_cb left_out)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     const bool is_audit = fill == FILL_AUDIT || fill == FILL_OPERATOR;
@@ -258,7 +259,7 @@ static void put(struct stream *s, const char *lines, size_t size, enum fill fill
     (void)pthread_once(&once, begin);
     (void)pthread_mutex_lock(&s->lock);
     s->tell = left_out != NULL ? left_out : s->tell;
-    if (size > VXC_SAY_SIZE_MAX || s->used + size > (size_t)fill ||
+    if (size > VXC_ASYNC_OUTPUT_SIZE_MAX || s->used + size > (size_t)fill ||
         (s->full && fill == FILL_ORDINARY)) {
         s->full = true;
         for (size_t i = 0; i < size; i++) {
@@ -275,18 +276,20 @@ static void put(struct stream *s, const char *lines, size_t size, enum fill fill
     (void)pthread_mutex_unlock(&s->lock);
 }
 
-void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb left_out)
+void vxc_async_output_write(int stream, const char *lines, size_t size,
+                            vxc_async_output_left_out_cb left_out)
 {
     put(stream_of(stream), lines, size, FILL_ORDINARY, left_out);
 }
 
-void vxc_say_audit(const char *line, size_t size, bool is_of_operator, vxc_say_left_out_cb left_out)
+void vxc_async_output_write_audit(const char *line, size_t size, bool is_of_operator,
+                                  vxc_async_output_left_out_cb left_out)
 {
     put(stream_of(STDERR_FILENO), line, size, is_of_operator ? FILL_OPERATOR : FILL_AUDIT,
         left_out);
 }
 
-bool vxc_say_rest(int stream, unsigned patience_ms)
+bool vxc_async_output_rest(int stream, unsigned patience_ms)
 {
     struct stream *s = stream_of(stream);
     bool patient = true;
@@ -310,7 +313,7 @@ bool vxc_say_rest(int stream, unsigned patience_ms)
 /* Writes what is left and ends the thread, unless that stands still with its reader. */
 static void end_stream(struct stream *s)
 {
-    (void)vxc_say_rest(s->descriptor, END_PATIENCE_MS);
+    (void)vxc_async_output_rest(s->descriptor, END_PATIENCE_MS);
     (void)pthread_mutex_lock(&s->lock);
     s->ending = true;
     (void)pthread_cond_signal(&s->more);
@@ -325,16 +328,16 @@ static void end_stream(struct stream *s)
     (void)pthread_mutex_unlock(&s->lock);
 }
 
-static _Atomic(vxc_say_shape_cb) last_shape;
+static _Atomic(vxc_async_output_shape_cb) last_shape;
 
-void vxc_say_shape_last(vxc_say_shape_cb shape)
+void vxc_async_output_shape_last(vxc_async_output_shape_cb shape)
 {
     atomic_store(&last_shape, shape);
 }
 
 static void put_last(struct stream *s, const char *lines, size_t size)
 {
-    const vxc_say_shape_cb shape = atomic_load(&last_shape);
+    const vxc_async_output_shape_cb shape = atomic_load(&last_shape);
     const char *end;
 
     if (shape == NULL) {
@@ -342,7 +345,7 @@ static void put_last(struct stream *s, const char *lines, size_t size)
         return;
     }
     for (; (end = memchr(lines, '\n', size)) != NULL; lines = end + 1) {
-        char line[VXC_SAY_SIZE_MAX];
+        char line[VXC_ASYNC_OUTPUT_SIZE_MAX];
         const size_t line_size = (size_t)(end - lines);
 
         put(s, line, shape(line, sizeof line, lines, line_size), FILL_LAST_WORDS, NULL);
@@ -350,7 +353,7 @@ static void put_last(struct stream *s, const char *lines, size_t size)
     }
 }
 
-void vxc_say_last(const char *lines, size_t size)
+void vxc_async_output_last(const char *lines, size_t size)
 {
     struct stream *s = stream_of(STDERR_FILENO);
     bool running;
@@ -394,7 +397,7 @@ static size_t control_size(const unsigned char *s)
     return 0;
 }
 
-void vxc_say_tame(char *text)
+void vxc_async_output_tame(char *text)
 {
     while (*text != '\0') {
         const size_t size = control_size((const unsigned char *)text);

@@ -13,7 +13,7 @@
 #include <strings.h>
 #include <time.h>
 
-static_assert(VXC_LOG_LINE_SIZE < VXC_SAY_SIZE_MAX, "a line can be said");
+static_assert(VXC_LOG_LINE_SIZE < VXC_ASYNC_OUTPUT_SIZE_MAX, "a line can be said");
 
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
 
@@ -53,7 +53,7 @@ void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
     used = snprintf(line, VXC_LOG_LINE_SIZE, "%s %s %s node=%" PRIu64 " ", time, head->level,
                     head->event, node_id); /* always fits */
     (void)vsnprintf(line + used, VXC_LOG_LINE_SIZE - (size_t)used, format, args);
-    vxc_say_tame(line + used);
+    vxc_async_output_tame(line + used);
 }
 
 /* ---- loggers ---- */
@@ -140,25 +140,26 @@ void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, cons
 
 /* ---- pace ---- */
 
-bool vxc_logger_pace_take(struct vxc_logger_pace *pace, uint64_t now_ms, uint64_t *left_out)
+bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *pace, uint64_t now_ms,
+                                uint64_t *left_out)
 {
-    if (pace->told_ms != 0 && now_ms - pace->told_ms < VXC_LOGGER_PACE_MS) {
+    if (pace->told_ms != 0 && now_ms - pace->told_ms < VXC_LOGGER_RATE_LIMIT_MS) {
         pace->left_out++;
         return false;
     }
     *left_out = pace->left_out;
-    *pace = (struct vxc_logger_pace){.told_ms = now_ms};
+    *pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
     return true;
 }
 
-uint64_t vxc_logger_pace_rest(struct vxc_logger_pace *pace, uint64_t now_ms)
+uint64_t vxc_logger_rate_limit_rest(struct vxc_logger_rate_limit *pace, uint64_t now_ms)
 {
     const uint64_t left_out = pace->left_out;
 
-    if (left_out == 0 || now_ms - pace->told_ms < VXC_LOGGER_PACE_MS) {
+    if (left_out == 0 || now_ms - pace->told_ms < VXC_LOGGER_RATE_LIMIT_MS) {
         return 0;
     }
-    *pace = (struct vxc_logger_pace){.told_ms = now_ms};
+    *pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
     return left_out;
 }
 

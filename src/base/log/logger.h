@@ -49,20 +49,21 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
 void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-enum { VXC_LOGGER_PACE_MS = 1000 };
+enum { VXC_LOGGER_RATE_LIMIT_MS = 1000 };
 
 /* For events that may come by the thousand: one a second is logged, the others are counted. */
-struct vxc_logger_pace {
+struct vxc_logger_rate_limit {
     uint64_t told_ms; /* when the last one was, by the caller's clock */
     uint64_t left_out;
 };
 
 /* True when the event may be logged now; *left_out is then how many were not since the last one.
  * False: it is counted. */
-bool vxc_logger_pace_take(struct vxc_logger_pace *pace, uint64_t now_ms, uint64_t *left_out);
+bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *pace, uint64_t now_ms,
+                                uint64_t *left_out);
 /* How many were left out since the last one, when none came for a second; 0 = none, or it is too
  * early to say. */
-uint64_t vxc_logger_pace_rest(struct vxc_logger_pace *pace, uint64_t now_ms);
+uint64_t vxc_logger_rate_limit_rest(struct vxc_logger_rate_limit *pace, uint64_t now_ms);
 
 /* 0 and *level for "error", "warn", "info", "debug"; VXC_EINVAL else. */
 int vxc_logger_level_parse(const char *text, enum vxc_log_level *level);

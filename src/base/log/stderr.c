@@ -13,7 +13,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-enum { LINE_SIZE = VXC_SAY_SIZE_MAX, AS_MADE = -1 };
+enum { LINE_SIZE = VXC_ASYNC_OUTPUT_SIZE_MAX, AS_MADE = -1 };
 
 /* Of the process, for stderr is. */
 static atomic_int form = VXC_LOG_FORM_TEXT;
@@ -67,7 +67,8 @@ void vxc_logger_form(enum vxc_log_form chosen)
 {
     atomic_store(&form, chosen);
     atomic_store(&to_journal, is_journal(STDERR_FILENO));
-    vxc_say_shape_last(chosen == VXC_LOG_FORM_JSON || atomic_load(&to_journal) ? shape_last : NULL);
+    vxc_async_output_shape_last(chosen == VXC_LOG_FORM_JSON || atomic_load(&to_journal) ? shape_last
+                                                                                        : NULL);
 }
 
 bool vxc_logger_is_json(void)
@@ -169,8 +170,8 @@ void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_rank rank, bool json,
 
     atomic_store(&speaker, head->node_id);
     if (rank != VXC_LOG_ORDINARY) {
-        vxc_say_audit(whole, size, rank == VXC_LOG_OPERATOR_AUDIT, tell_left_out);
+        vxc_async_output_write_audit(whole, size, rank == VXC_LOG_OPERATOR_AUDIT, tell_left_out);
     } else {
-        vxc_say(STDERR_FILENO, whole, size, tell_left_out);
+        vxc_async_output_write(STDERR_FILENO, whole, size, tell_left_out);
     }
 }

@@ -39,7 +39,7 @@ bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t 
     return pthread_cond_clockwait(condition, lock, CLOCK_MONOTONIC, &at) == 0;
 }
 
-void vxc_thread_stand_back(void)
+void vxc_thread_lower_priority(void)
 {
     /* A sanitizer multiplies the thread's work. At low priority on a busy test machine, a snapshot
      * would take minutes and look like a hang. */

@@ -21,7 +21,7 @@ bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t 
  * The thread gets the lowest best-effort I/O priority, not the idle class. Idle requests starve for
  * as long as any program uses the disk, and so does everything that waits for them: a loop that
  * needs the same page, a commit behind a snapshot, clients under back-pressure. */
-void vxc_thread_stand_back(void);
+void vxc_thread_lower_priority(void);
 /* The same for I/O only. A thread that clients can wait for needs its full share of a busy CPU. */
 void vxc_thread_lower_io_priority(void);
 

@@ -22,9 +22,9 @@ static atomic_uint process_scouts;
 
 /* ---- start and stop ---- */
 
-void vxc_scouts_stop(struct vxc_client *client)
+void vxc_probes_stop(struct vxc_client *client)
 {
-    struct vxc_scouts *scouts = &client->scouts;
+    struct vxc_probes *scouts = &client->scouts;
 
     while (scouts->count > 0) {
         vxc_client_free(scouts->list[--scouts->count]);
@@ -33,7 +33,7 @@ void vxc_scouts_stop(struct vxc_client *client)
     scouts->active = false;
 }
 
-void vxc_scouts_abandon(struct vxc_client *client)
+void vxc_probes_abandon(struct vxc_client *client)
 {
     for (size_t i = 0; i < client->scouts.count; i++) {
         vxc_client_abandon(client->scouts.list[i]);
@@ -41,7 +41,7 @@ void vxc_scouts_abandon(struct vxc_client *client)
     }
 }
 
-void vxc_scouts_on_disconnect(struct vxc_client *client, int why)
+void vxc_probes_on_disconnect(struct vxc_client *client, int why)
 {
     const bool in_handshake = client->tls.shaking || vxc_core_state(client->core) == VXC_CORE_HELLO;
 
@@ -58,7 +58,7 @@ static uint64_t start_ms(const struct vxc_client *client)
     const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
 
     return silent_ms != UINT64_MAX && client->router.layout == VXC_LAYOUT_SITES
-               ? silent_ms + VXC_CLIENT_SCOUT_AFTER_MS
+               ? silent_ms + VXC_CLIENT_PROBE_AFTER_MS
                : UINT64_MAX;
 }
 
@@ -68,7 +68,7 @@ static bool is_served(const struct vxc_client *client)
            (!vxc_core_is_searching(client->core) || vxc_core_pending(client->core) == 0);
 }
 
-static bool has_scout(const struct vxc_scouts *scouts, const struct vxc_endpoint *endpoint)
+static bool has_scout(const struct vxc_probes *scouts, const struct vxc_endpoint *endpoint)
 {
     for (size_t i = 0; i < scouts->count; i++) {
         if (vxc_endpoints_equal(vxc_router_place(&scouts->list[i]->router), endpoint)) {
@@ -81,10 +81,10 @@ static bool has_scout(const struct vxc_scouts *scouts, const struct vxc_endpoint
 /* Without a scout, the client still tries that address itself. */
 static void add_scout(struct vxc_client *client, const struct vxc_endpoint *endpoint)
 {
-    struct vxc_scouts *scouts = &client->scouts;
+    struct vxc_probes *scouts = &client->scouts;
 
-    if (atomic_fetch_add(&process_scouts, 1) < VXC_CLIENT_SCOUTS_MAX &&
-        vxc_client_create_scout(client, endpoint, &scouts->list[scouts->count]) == 0) {
+    if (atomic_fetch_add(&process_scouts, 1) < VXC_CLIENT_PROBES_MAX &&
+        vxc_client_create_probe(client, endpoint, &scouts->list[scouts->count]) == 0) {
         scouts->reported_ms[scouts->count++] = 0;
     } else {
         atomic_fetch_sub(&process_scouts, 1);
@@ -94,7 +94,7 @@ static void add_scout(struct vxc_client *client, const struct vxc_endpoint *endp
 static void add_scouts(struct vxc_client *client)
 {
     const struct vxc_router *router = &client->router;
-    const struct vxc_scouts *scouts = &client->scouts;
+    const struct vxc_probes *scouts = &client->scouts;
     /* A learned address gets the token only after its cluster id has been verified. */
     const size_t count =
         vxc_cluster_id_is_set(router->cluster_id) ? router->count : router->given_count;
@@ -135,10 +135,10 @@ static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms
     uint64_t *reported_ms = &client->scouts.reported_ms[index];
 
     if (vxc_router_is_slowed(&client->router, now_ms) &&
-        now_ms < *reported_ms + 2 * VXC_CLIENT_SCOUT_HELLO_MS) {
+        now_ms < *reported_ms + 2 * VXC_CLIENT_PROBE_HELLO_MS) {
         return false; /* its next hello waits too */
     }
-    scout->router.attempt_ms_max = vxc_router_scout_attempt_ms(&client->router, &scout->router);
+    scout->router.attempt_ms_max = vxc_router_probe_attempt_ms(&client->router, &scout->router);
     (void)vxc_client_dispatch(scout); /* it has no callbacks to count */
     if (!vxc_core_take_report(scout->core)) {
         return false;
@@ -147,15 +147,15 @@ static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms
     return take_report(client, scout);
 }
 
-const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
+const struct vxc_endpoint *vxc_probes_turn(struct vxc_client *client)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
     const bool is_silent = start_ms(client) <= now_ms;
-    struct vxc_scouts *scouts = &client->scouts;
+    struct vxc_probes *scouts = &client->scouts;
     const struct vxc_endpoint *found = NULL;
 
     if (client->denial.until_ms != 0 || (!is_silent && is_served(client))) {
-        vxc_scouts_stop(client);
+        vxc_probes_stop(client);
         return NULL;
     }
     scouts->active = scouts->active || is_silent;
@@ -164,7 +164,7 @@ const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
     }
     add_scouts(client);
     scouts->turn_ms =
-        now_ms + (scouts->count > 0 ? VXC_CLIENT_SCOUT_TURN_MS : VXC_CLIENT_RECONNECT_MS_MAX);
+        now_ms + (scouts->count > 0 ? VXC_CLIENT_PROBE_TURN_MS : VXC_CLIENT_RECONNECT_MS_MAX);
     for (size_t i = 0; i < scouts->count; i++) {
         if (drive_scout(client, i, now_ms) && found == NULL) {
             found = vxc_router_place(&scouts->list[i]->router);
@@ -173,7 +173,7 @@ const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
     return scouts->following ? NULL : found;
 }
 
-uint64_t vxc_scouts_due_ms(const struct vxc_client *client)
+uint64_t vxc_probes_due_ms(const struct vxc_client *client)
 {
     return client->scouts.active ? client->scouts.turn_ms : start_ms(client);
 }

@@ -234,10 +234,10 @@ uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
                : UINT64_MAX;
 }
 
-uint64_t vxc_router_scout_attempt_ms(const struct vxc_router *router,
+uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
                                      const struct vxc_router *scout)
 {
-    const uint64_t ms = grown_timeout_ms(scout, VXC_CLIENT_SCOUT_CONNECT_MS);
+    const uint64_t ms = grown_timeout_ms(scout, VXC_CLIENT_PROBE_CONNECT_MS);
 
     return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
 }
@@ -509,7 +509,7 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
 {
     struct vxc_router_place *place = &router->places[router->at];
     const uint64_t first_ms =
-        router->is_scout ? VXC_CLIENT_SCOUT_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
+        router->is_scout ? VXC_CLIENT_PROBE_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
     uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, place->failures);
 
     /* Where nobody answers, the next attempt costs time again: the others come first. */

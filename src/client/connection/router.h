@@ -94,7 +94,7 @@ uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last);
 uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent);
 uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last);
 /* The attempt_ms_max for the router of a scout. The client's own limit applies too. */
-uint64_t vxc_router_scout_attempt_ms(const struct vxc_router *router,
+uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
                                      const struct vxc_router *scout);
 /* Which address of the place to try first, of so many. */
 size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);

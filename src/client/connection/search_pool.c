@@ -32,7 +32,8 @@ bool vxc_kept_add(struct vxc_client *client, int why)
     const char *primary = in_handshake ? NULL : vxc_core_primary_address(client->core);
     const bool is_idle = in_handshake ? why == VXC_ETIMEOUT : vxc_core_may_keep(client->core);
 
-    if (!is_idle || client->kept.count == VXC_CLIENT_KEPT_MAX || vxc_tunnel_has_output(client) ||
+    if (!is_idle || client->kept.count == VXC_CLIENT_KEPT_MAX ||
+        vxc_client_tls_has_output(client) ||
         !vxc_router_may_keep(&client->router, primary, client->opened_ms,
                              vxc_client_now_ms(client))) {
         return false;

@@ -33,7 +33,7 @@ void vxc_socket_close(struct vxc_client *client)
     if (client->looking_up) {
         (void)vxc_lookup_end(&client->lookup, NULL, NULL); /* whatever it would have found */
     }
-    vxc_tunnel_close(client);
+    vxc_client_tls_close(client);
     vxc_path_check_stop(client);
     client->connecting = client->looking_up = client->tls.shaking = false;
 }
@@ -75,7 +75,7 @@ static void disconnect(struct vxc_client *client, int why)
 
     client->disconnect_cause = disconnect_cause(client, why);
     vxc_parking_on_disconnect(client, why);
-    vxc_scouts_on_disconnect(client, why);
+    vxc_probes_on_disconnect(client, why);
     if (why == VXC_EDENIED || why == VXC_ELIMIT) {
         vxc_kept_close(client);
     } else if (!vxc_kept_add(client, why) && why == VXC_ETIMEOUT &&
@@ -183,7 +183,7 @@ static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
 
     do {
         struct vxc_error err = {0};
-        const int rv = vxc_tunnel_open(client, &bytes, &opened, &err);
+        const int rv = vxc_client_tls_open(client, &bytes, &opened, &err);
 
         if (rv != 0) {
             disconnect_because(client, VXC_ECLOSED, err.text);
@@ -347,7 +347,7 @@ static bool arrive(struct vxc_client *client)
 static void go_on_shaking(struct vxc_client *client)
 {
     struct vxc_slice rest;
-    const int rv = vxc_tunnel_shake(client, &rest);
+    const int rv = vxc_client_tls_handshake(client, &rest);
 
     if (rv == VXC_EBUSY && vxc_client_now_ms(client) < client->connect_due_ms) {
         return;
@@ -372,7 +372,7 @@ static void go_on_shaking(struct vxc_client *client)
 
 static void begin_shaking(struct vxc_client *client)
 {
-    const int rv = vxc_tunnel_begin(client);
+    const int rv = vxc_client_tls_begin(client);
 
     if (rv != 0) {
         (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
@@ -481,7 +481,7 @@ static void read_socket(struct vxc_client *client)
 static int write_socket(struct vxc_client *client)
 {
     if (client->tls.stream != NULL) {
-        return vxc_tunnel_write(client);
+        return vxc_client_tls_write(client);
     }
     while (vxc_core_has_output(client->core)) {
         struct vxc_slice parts[PARTS_PER_WRITE];
@@ -541,7 +541,7 @@ short vxc_socket_events(const struct vxc_client *client)
     if (client->connecting && !client->tls.shaking) {
         return POLLOUT;
     }
-    return vxc_tunnel_has_output(client) ||
+    return vxc_client_tls_has_output(client) ||
                    (!client->connecting && vxc_core_has_output(client->core))
                ? POLLIN | POLLOUT
                : POLLIN;
@@ -551,7 +551,7 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
     const uint64_t due_ms =
         vxc_min_u64(vxc_min_u64(vxc_core_due_ms(client->core), vxc_path_check_due_ms(client)),
-                    vxc_min_u64(vxc_scouts_due_ms(client), vxc_parking_due_ms(client)));
+                    vxc_min_u64(vxc_probes_due_ms(client), vxc_parking_due_ms(client)));
 
     if (client->denial.until_ms != 0) {
         return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
@@ -594,7 +594,7 @@ void vxc_socket_turn(struct vxc_client *client)
         read_socket(client);
     }
     vxc_parking_turn(client);
-    found = vxc_scouts_turn(client);
+    found = vxc_probes_turn(client);
     const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
     if (rv != 0) {
         disconnect_because(client, rv, err.text);

@@ -42,7 +42,7 @@ static void forget_folder(struct vxc_client *client)
     client->tls.dir = client->tls.name = NULL;
 }
 
-int vxc_tunnel_set(struct vxc_client *client, const char *dir, const char *name)
+int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *name)
 {
     struct vxc_tls_context *context = NULL;
     int rv;
@@ -69,16 +69,16 @@ int vxc_tunnel_set(struct vxc_client *client, const char *dir, const char *name)
     return 0;
 }
 
-int vxc_tunnel_set_environment(struct vxc_client *client)
+int vxc_client_tls_set_environment(struct vxc_client *client)
 {
-    const int rv = vxc_tunnel_set(client, variable(FOLDER_VARIABLE), variable(NAME_VARIABLE));
+    const int rv = vxc_client_tls_set(client, variable(FOLDER_VARIABLE), variable(NAME_VARIABLE));
 
     return rv == 0 ? 0 : vxc_error_prefix(&client->error, FOLDER_VARIABLE);
 }
 
-void vxc_tunnel_free(struct vxc_client *client)
+void vxc_client_tls_free(struct vxc_client *client)
 {
-    vxc_tunnel_close(client);
+    vxc_client_tls_close(client);
     forget_folder(client);
     vxc_buffer_free(&client->tls.out);
     vxc_free(client->tls.read_buffer);
@@ -97,7 +97,7 @@ static void look_at_files(struct vxc_client *client)
 
 /* ---- the socket ---- */
 
-bool vxc_tunnel_has_output(const struct vxc_client *client)
+bool vxc_client_tls_has_output(const struct vxc_client *client)
 {
     return client->tls.sent < client->tls.out.size;
 }
@@ -105,7 +105,7 @@ bool vxc_tunnel_has_output(const struct vxc_client *client)
 /* 0, VXC_EBUSY: the rest has to wait; VXC_ECLOSED with errno set. */
 static int send_sealed(struct vxc_client *client)
 {
-    while (vxc_tunnel_has_output(client)) {
+    while (vxc_client_tls_has_output(client)) {
         const ssize_t sent = send(client->fd, client->tls.out.data + client->tls.sent,
                                   client->tls.out.size - client->tls.sent, MSG_NOSIGNAL);
 
@@ -121,7 +121,7 @@ static int send_sealed(struct vxc_client *client)
 
 /* ---- the handshake ---- */
 
-int vxc_tunnel_begin(struct vxc_client *client)
+int vxc_client_tls_begin(struct vxc_client *client)
 {
     const char *name = client->tls.name;
 
@@ -132,7 +132,7 @@ int vxc_tunnel_begin(struct vxc_client *client)
     return vxc_tls_stream_create(client->tls.context, name, &client->tls.stream, &client->error);
 }
 
-int vxc_tunnel_shake(struct vxc_client *client, struct vxc_slice *rest)
+int vxc_client_tls_handshake(struct vxc_client *client, struct vxc_slice *rest)
 {
     int rv;
 
@@ -147,7 +147,7 @@ int vxc_tunnel_shake(struct vxc_client *client, struct vxc_slice *rest)
             return vxc_error_set(&client->error, VXC_ECLOSED, "%s", strerror(errno));
         }
         *rest = vxc_slice(client->tls.read_buffer, got < 0 ? 0 : (size_t)got);
-        rv = vxc_tls_shake(client->tls.stream, rest, &client->tls.out, &client->error);
+        rv = vxc_tls_handshake(client->tls.stream, rest, &client->tls.out, &client->error);
         if (send_sealed(client) == VXC_ECLOSED && (rv == 0 || rv == VXC_EBUSY)) {
             return vxc_error_set(&client->error, VXC_ECLOSED, "%s", strerror(errno));
         }
@@ -158,7 +158,7 @@ int vxc_tunnel_shake(struct vxc_client *client, struct vxc_slice *rest)
     return rv;
 }
 
-void vxc_tunnel_close(struct vxc_client *client)
+void vxc_client_tls_close(struct vxc_client *client)
 {
     vxc_tls_stream_free(client->tls.stream);
     client->tls.stream = NULL;
@@ -168,8 +168,8 @@ void vxc_tunnel_close(struct vxc_client *client)
 
 /* ---- requests and replies ---- */
 
-int vxc_tunnel_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
-                    struct vxc_error *err)
+int vxc_client_tls_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
+                        struct vxc_error *err)
 {
     size_t got;
     const int rv =
@@ -202,7 +202,7 @@ static int seal_some(struct vxc_client *client)
     return VXC_ECLOSED;
 }
 
-int vxc_tunnel_write(struct vxc_client *client)
+int vxc_client_tls_write(struct vxc_client *client)
 {
     int rv = send_sealed(client);
 

@@ -42,7 +42,7 @@ static uint64_t ping_due_ms(const struct vxc_core *core)
     uint64_t asked_ms = core->asked_ms > core->heard_ms ? core->asked_ms : core->heard_ms;
 
     if (core->options.is_scout) {
-        return core->heard_ms + VXC_CLIENT_SCOUT_HELLO_MS;
+        return core->heard_ms + VXC_CLIENT_PROBE_HELLO_MS;
     }
     if (!is_impatient(core)) {
         return idle_ms;

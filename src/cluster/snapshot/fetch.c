@@ -30,7 +30,7 @@ struct vxc_fetch {
     uint64_t site_term; /* from a member of this site: the announced term; else 0 */
     uint64_t peer_progress, progress_ms; /* what a busy peer reported last, and since when */
     bool any_cluster;
-    uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
+    uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     uint64_t began_ms;
     uint64_t heard_ms;   /* when the peer last said something about it */
     uint64_t arrived_ms; /* when the last piece did */
@@ -53,7 +53,7 @@ struct vxc_fetch {
 
     /* Shared with the thread, which runs while there is a spool. */
     pthread_t thread;
-    struct vxc_receiver receiver; /* the thread's until `finished`, except for the spool */
+    struct vxc_unpacker receiver; /* the thread's until `finished`, except for the spool */
     atomic_bool canceled, finished;
     _Atomic uint64_t activity;
     _Atomic uint64_t unpacked_bytes;
@@ -67,13 +67,13 @@ static uint64_t now_ms(const struct vxc_fetch *f)
 
 /* ---- the thread ---- */
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     struct vxc_fetch *f = data;
 
     (void)total;
-    f->activity += step != VXC_IMAGE_WALKING; /* a verification that hangs is polled too */
-    if (step == VXC_IMAGE_EXTRACTING) {
+    f->activity += step != VXC_SNAPSHOT_WALKING; /* a verification that hangs is polled too */
+    if (step == VXC_SNAPSHOT_EXTRACTING) {
         f->unpacked_bytes = done;
     }
     return !f->canceled;
@@ -91,7 +91,7 @@ static int check_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error
     return 0;
 }
 
-static int check_header(void *data, const struct vxc_image_info *info, struct vxc_error *err)
+static int check_header(void *data, const struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     const struct vxc_fetch *f = data;
 
@@ -113,8 +113,8 @@ static void *receive(void *data)
     struct vxc_fetch *f = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-fetch");
-    vxc_thread_stand_back(); /* votes and heartbeats come first */
-    f->thread_err.code = vxc_receiver_run(&f->receiver, &f->thread_err);
+    vxc_thread_lower_priority(); /* votes and heartbeats come first */
+    f->thread_err.code = vxc_unpacker_run(&f->receiver, &f->thread_err);
     f->finished = true;
     return NULL;
 }
@@ -163,7 +163,7 @@ int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch *
     }
     f->options = *options;
     f->receiver.directory = f->folder;
-    f->receiver.progress = (struct vxc_image_progress){.data = f, .on_progress = on_progress};
+    f->receiver.progress = (struct vxc_snapshot_progress){.data = f, .on_progress = on_progress};
     f->receiver.check_header = check_header;
     if (access(f->folder, F_OK) == 0) {
         f->left_ms = now_ms(f) + VXC_SNAPSHOT_IDLE_MS; /* the peer keeps its own no longer either */
@@ -177,7 +177,7 @@ void vxc_fetch_end(struct vxc_fetch *f)
     stop(f);
     /* The transfer from the primary that a restart interrupted may still resume. */
     if (f->site_term == 0 || f->left_ms == 0) {
-        vxc_receiver_remove(f->folder);
+        vxc_unpacker_remove(f->folder);
     }
     f->state = VXC_FETCH_NONE;
     f->peer = 0;
@@ -189,9 +189,9 @@ void vxc_fetch_free(struct vxc_fetch *f)
         return;
     }
     stop(f);
-    vxc_receiver_load(&f->receiver);
+    vxc_unpacker_load(&f->receiver);
     if (f->state != VXC_FETCH_NONE && f->receiver.position.offset == 0) {
-        vxc_receiver_remove(f->folder);
+        vxc_unpacker_remove(f->folder);
     }
     vxc_free(f->folder);
     vxc_free(f);
@@ -231,7 +231,7 @@ static void ask_for_image(struct vxc_fetch *f)
 {
     stop(f);
     f->state = VXC_FETCH_ASKING;
-    vxc_receiver_load(&f->receiver);
+    vxc_unpacker_load(&f->receiver);
     send_want(f, f->receiver.position.image, f->receiver.position.offset);
 }
 
@@ -239,19 +239,19 @@ static void ask_for_image(struct vxc_fetch *f)
 static void ask_for_pieces(struct vxc_fetch *f)
 {
     const struct vxc_spool_range range = vxc_spool_range(f->receiver.spool);
-    const uint64_t window = (uint64_t)VXC_PEER_IMAGE_INFLIGHT * VXC_PEER_IMAGE_READ_SIZE;
+    const uint64_t window = (uint64_t)VXC_PEER_SNAPSHOT_INFLIGHT * VXC_PEER_SNAPSHOT_READ_SIZE;
     const uint64_t end = f->file_bytes != 0 ? f->file_bytes : UINT64_MAX;
 
     f->throttled = false;
     f->asked_to = vxc_max_u64(f->asked_to, range.end);
     while (f->asked_to < vxc_min_u64(end, range.end + window) &&
-           f->asked_to + VXC_PEER_IMAGE_READ_SIZE <= range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
+           f->asked_to + VXC_PEER_SNAPSHOT_READ_SIZE <= range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
         struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
 
         m.peer_image_read = (struct vxc_msg_peer_image_read){
             .image = f->image,
             .offset = f->asked_to,
-            .size = (uint32_t)vxc_min_u64(end - f->asked_to, VXC_PEER_IMAGE_READ_SIZE),
+            .size = (uint32_t)vxc_min_u64(end - f->asked_to, VXC_PEER_SNAPSHOT_READ_SIZE),
             .stored = range.begin};
         if (f->options.send(f->options.data, f->peer, &m) != 0) {
             return; /* asked again in a while */
@@ -296,7 +296,7 @@ static void end_stream(struct vxc_fetch *f)
 
 static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image)
 {
-    struct vxc_receiver_position *position = &f->receiver.position;
+    struct vxc_unpacker_position *position = &f->receiver.position;
     const bool fetching = f->state == VXC_FETCH_FETCHING;
     const uint64_t bytes = image->file_bytes != 0 ? image->file_bytes : image->state_bytes;
 
@@ -306,7 +306,7 @@ static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image
     }
     stop(f);
     if (position->peer != f->peer || position->image != image->image) {
-        *position = (struct vxc_receiver_position){.peer = f->peer, .image = image->image};
+        *position = (struct vxc_unpacker_position){.peer = f->peer, .image = image->image};
         f->receiver.info.raw_bytes = 0;
     }
     f->image = image->image;
@@ -412,16 +412,16 @@ static bool refuse(struct vxc_fetch *f)
     if (f->options.on_corrupt != NULL) {
         f->options.on_corrupt(f->options.data);
     }
-    return f->refusals < VXC_PEER_IMAGE_REFUSALS_MAX;
+    return f->refusals < VXC_PEER_SNAPSHOT_REFUSALS_MAX;
 }
 
 static void collect(struct vxc_fetch *f)
 {
-    const struct vxc_receiver *r = &f->receiver;
+    const struct vxc_unpacker *r = &f->receiver;
 
     stop(f);
     if (r->is_position_lost) {
-        vxc_receiver_remove(f->folder);
+        vxc_unpacker_remove(f->folder);
     }
     if (r->is_position_lost || (r->is_stream_corrupt && refuse(f))) {
         f->heard_ms = f->progress_ms = now_ms(f);
@@ -435,7 +435,7 @@ static void collect(struct vxc_fetch *f)
         vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCHED,
                          "peer=%" PRIu64 " index=%" PRIu64 " rows=%" PRIu64 " bytes=%" PRIu64
                          " resumed_at=%" PRIu64 " again=%" PRIu64 " ms=%" PRIu64,
-                         f->peer, r->info.applied_index, vxc_image_rows(&r->info),
+                         f->peer, r->info.applied_index, vxc_snapshot_rows(&r->info),
                          r->info.file_bytes, f->resumed_at, f->again_total,
                          now_ms(f) - f->began_ms);
     }
@@ -445,12 +445,12 @@ static void judge_silence(struct vxc_fetch *f)
 {
     const uint64_t now = now_ms(f);
     const unsigned silence_ms =
-        f->site_term != 0 ? VXC_SITE_IMAGE_SILENCE_MS : VXC_PEER_IMAGE_SILENCE_MS;
+        f->site_term != 0 ? VXC_SITE_SNAPSHOT_SILENCE_MS : VXC_PEER_SNAPSHOT_SILENCE_MS;
 
     if (f->state == VXC_FETCH_FETCHING && f->throttled) {
         f->heard_ms = now; /* the peer has nothing to answer */
         ask_for_pieces(f);
-        if (f->throttled && now - f->asked_ms >= VXC_PEER_IMAGE_RETRY_MS) {
+        if (f->throttled && now - f->asked_ms >= VXC_PEER_SNAPSHOT_RETRY_MS) {
             send_want(f, f->image, f->asked_to); /* the peer drops a snapshot that is idle */
         }
     } else if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
@@ -462,11 +462,11 @@ static void judge_silence(struct vxc_fetch *f)
                             silence_ms);
         fail(f);
     } else if (f->site_term != 0 && f->state == VXC_FETCH_ASKING &&
-               now - f->progress_ms >= VXC_SITE_IMAGE_STALL_MS) {
+               now - f->progress_ms >= VXC_SITE_SNAPSHOT_STALL_MS) {
         (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer made no progress for %u ms",
-                            VXC_SITE_IMAGE_STALL_MS);
+                            VXC_SITE_SNAPSHOT_STALL_MS);
         fail(f);
-    } else if (now - f->asked_ms < VXC_PEER_IMAGE_RETRY_MS) {
+    } else if (now - f->asked_ms < VXC_PEER_SNAPSHOT_RETRY_MS) {
         return;
     } else if (f->state == VXC_FETCH_ASKING) {
         ask_for_image(f);
@@ -488,7 +488,7 @@ static uint64_t judge_leftovers(struct vxc_fetch *f)
         return f->left_ms - now_ms(f);
     }
     f->left_ms = 0;
-    vxc_receiver_remove(f->folder);
+    vxc_unpacker_remove(f->folder);
     return UINT64_MAX;
 }
 
@@ -553,7 +553,7 @@ uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch)
     return fetch->activity;
 }
 
-const struct vxc_image_info *vxc_fetch_info(const struct vxc_fetch *fetch)
+const struct vxc_snapshot_metadata *vxc_fetch_info(const struct vxc_fetch *fetch)
 {
     vxc_check(fetch->state == VXC_FETCH_READY);
     return &fetch->receiver.info;

@@ -8,7 +8,7 @@
  * peer still has the rest of the snapshot, and otherwise starts again. The files of a fetch before
  * a restart are removed after VXC_SNAPSHOT_IDLE_MS.
  *
- * It fails if the peer is silent for VXC_PEER_IMAGE_SILENCE_MS, drops the snapshot or keeps sending
+ * It fails if the peer is silent for VXC_PEER_SNAPSHOT_SILENCE_MS, drops the snapshot or keeps sending
  * a corrupt chunk; if the disk is full; and if the snapshot is of another cluster or invalid.
  *
  * Loop thread only. */
@@ -78,7 +78,7 @@ uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch);
 /* A number that changes while the fetch makes progress, for members that wait for it. */
 uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch);
 /* READY: what the image says of itself. */
-const struct vxc_image_info *vxc_fetch_info(const struct vxc_fetch *fetch);
+const struct vxc_snapshot_metadata *vxc_fetch_info(const struct vxc_fetch *fetch);
 /* FAILED: why. */
 const struct vxc_error *vxc_fetch_error(const struct vxc_fetch *fetch);
 /* Back to NONE: its files go, unless the state was installed. */

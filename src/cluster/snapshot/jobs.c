@@ -34,7 +34,7 @@ enum state {
 
 struct snapshot {
     struct snapshot *next;
-    struct vxc_snapshots *all;
+    struct vxc_snapshot_jobs *all;
     struct vxc_snapshot_request request; /* `path` is `target` */
     char *target;
     uint64_t id;
@@ -54,14 +54,14 @@ struct snapshot {
     atomic_bool is_canceled, is_written, has_exited;
     atomic_uint step;
     _Atomic uint64_t done, total;
-    struct vxc_pace pace;
-    struct vxc_image_write_options write;
-    struct vxc_image_info info;
+    struct vxc_snapshot_throttle pace;
+    struct vxc_snapshot_write_options write;
+    struct vxc_snapshot_metadata info;
     struct vxc_error write_err; /* valid once is_written */
 };
 
-struct vxc_snapshots {
-    struct vxc_snapshots_options options;
+struct vxc_snapshot_jobs {
+    struct vxc_snapshot_jobs_options options;
     char *folder;
     struct vxc_replica *replica; /* all three or none */
     struct vxc_fsm *fsm;
@@ -70,7 +70,7 @@ struct vxc_snapshots {
     struct snapshot *first; /* in the order of their requests */
 };
 
-static uint64_t now_ms(const struct vxc_snapshots *all)
+static uint64_t now_ms(const struct vxc_snapshot_jobs *all)
 {
     return vxc_clock_ms(all->options.clock);
 }
@@ -87,7 +87,7 @@ static void log_event(const struct snapshot *s, enum vxc_logged event)
 
 /* ---- the thread ---- */
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     struct snapshot *s = data;
 
@@ -95,7 +95,7 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
     atomic_store(&s->total, total);
     atomic_store(&s->step, (unsigned)step);
     atomic_store(&s->done, done);
-    vxc_pace_pause(&s->pace);
+    vxc_snapshot_throttle_pause(&s->pace);
     return !atomic_load(&s->is_canceled);
 }
 
@@ -108,16 +108,16 @@ static int put(void *spool, const void *bytes, size_t size, struct vxc_error *er
 static void *run(void *data)
 {
     struct snapshot *s = data;
-    const struct vxc_image_progress progress = {.data = s, .on_progress = on_progress};
+    const struct vxc_snapshot_progress progress = {.data = s, .on_progress = on_progress};
     struct vxc_store *store = s->all->store;
     struct vxc_error *err = &s->write_err;
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
-    vxc_thread_stand_back();
+    vxc_thread_lower_priority();
     err->code = s->spool == NULL
-                    ? vxc_image_write(store, s->target, &s->write, &progress, &s->info, err)
-                    : vxc_image_stream(store, (struct vxc_image_sink){s->spool, put}, &s->write,
-                                       &progress, &s->info, err);
+                    ? vxc_snapshot_write(store, s->target, &s->write, &progress, &s->info, err)
+                    : vxc_snapshot_stream(store, (struct vxc_snapshot_sink){s->spool, put},
+                                          &s->write, &progress, &s->info, err);
     atomic_store(&s->is_written, true);
     if (s->spool != NULL) {
         (void)vxc_spool_await(s->spool, UINT64_MAX);
@@ -132,7 +132,7 @@ static void *run(void *data)
 static void stop(struct snapshot *s, enum state state)
 {
     if (s->state == WRITING) {
-        vxc_pace_end(&s->pace);
+        vxc_snapshot_throttle_end(&s->pace);
     }
     if (!atomic_exchange(&s->is_canceled, true) && s->spool != NULL) {
         vxc_spool_close(s->spool);
@@ -143,7 +143,7 @@ static void stop(struct snapshot *s, enum state state)
 static void join(struct snapshot *s)
 {
     if (s->has_thread) {
-        vxc_pace_end(&s->pace);
+        vxc_snapshot_throttle_end(&s->pace);
         (void)pthread_join(s->thread, NULL); /* fails for no thread of ours */
         s->has_thread = false;
     }
@@ -159,7 +159,7 @@ static void finish(struct snapshot *s)
     } else {
         s->state = READY;
         s->read_ms = s->ready_ms = now_ms(s->all);
-        vxc_pace_note_written(&s->pace);
+        vxc_snapshot_throttle_note_written(&s->pace);
         log_event(s, s->target != NULL ? VXC_LOGGED_SNAPSHOT_SAVED : VXC_LOGGED_SNAPSHOT_READY);
     }
     if (s->target != NULL) {
@@ -176,7 +176,7 @@ static void fail(struct snapshot *s, int code, const char *text)
 
 static void collect(struct snapshot *s)
 {
-    const struct vxc_snapshots_options *options = &s->all->options;
+    const struct vxc_snapshot_jobs_options *options = &s->all->options;
 
     if (s->state == WRITING && atomic_load(&s->is_written)) {
         s->err = s->write_err;
@@ -190,7 +190,7 @@ static void collect(struct snapshot *s)
     }
 }
 
-static void free_dropped(struct vxc_snapshots *all, bool waits)
+static void free_dropped(struct vxc_snapshot_jobs *all, bool waits)
 {
     for (struct snapshot **link = &all->first; *link != NULL;) {
         struct snapshot *s = *link;
@@ -208,7 +208,7 @@ static void free_dropped(struct vxc_snapshots *all, bool waits)
     }
 }
 
-void vxc_snapshots_cancel(struct vxc_snapshots *all)
+void vxc_snapshot_jobs_cancel(struct vxc_snapshot_jobs *all)
 {
     struct snapshot *s = all == NULL ? NULL : all->first;
 
@@ -224,10 +224,10 @@ void vxc_snapshots_cancel(struct vxc_snapshots *all)
     }
 }
 
-void vxc_snapshots_attach(struct vxc_snapshots *all, struct vxc_replica *replica,
-                          struct vxc_fsm *fsm, struct vxc_store *store)
+void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *all, struct vxc_replica *replica,
+                              struct vxc_fsm *fsm, struct vxc_store *store)
 {
-    vxc_snapshots_cancel(all);
+    vxc_snapshot_jobs_cancel(all);
     for (struct snapshot *s = all->first; s != NULL; s = s->next) {
         stop(s, DROPPED);
     }
@@ -237,10 +237,10 @@ void vxc_snapshots_attach(struct vxc_snapshots *all, struct vxc_replica *replica
     all->store = store;
 }
 
-int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc_snapshots **out,
-                         struct vxc_error *err)
+int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
+                             struct vxc_snapshot_jobs **out, struct vxc_error *err)
 {
-    struct vxc_snapshots *all = vxc_calloc(1, sizeof *all);
+    struct vxc_snapshot_jobs *all = vxc_calloc(1, sizeof *all);
     char *folder = vxc_strdup(options->folder);
 
     if (all == NULL || folder == NULL) {
@@ -248,17 +248,17 @@ int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc
         vxc_free(folder);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    *all = (struct vxc_snapshots){.options = *options, .folder = folder};
-    vxc_image_remove_folder(folder);
+    *all = (struct vxc_snapshot_jobs){.options = *options, .folder = folder};
+    vxc_snapshot_remove_directory(folder);
     *out = all;
     return 0;
 }
 
-void vxc_snapshots_free(struct vxc_snapshots *all)
+void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *all)
 {
     if (all != NULL) {
-        vxc_snapshots_attach(all, NULL, NULL, NULL);
-        vxc_image_remove_folder(all->folder);
+        vxc_snapshot_jobs_attach(all, NULL, NULL, NULL);
+        vxc_snapshot_remove_directory(all->folder);
         vxc_free(all->folder);
         vxc_free(all);
     }
@@ -266,7 +266,7 @@ void vxc_snapshots_free(struct vxc_snapshots *all)
 
 /* ---- admission ---- */
 
-static uint64_t headroom(const struct vxc_snapshots *all)
+static uint64_t headroom(const struct vxc_snapshot_jobs *all)
 {
     struct vxc_replica_status status;
 
@@ -276,7 +276,7 @@ static uint64_t headroom(const struct vxc_snapshots *all)
 
 /* Whether a snapshot may start before those in the queue from `queued` on. When slots or disk space
  * have run out, a reader that has stalled loses its snapshot. */
-static bool admit(struct vxc_snapshots *all, const struct snapshot *queued)
+static bool admit(struct vxc_snapshot_jobs *all, const struct snapshot *queued)
 {
     const uint64_t now = now_ms(all);
     struct snapshot *idlest = NULL;
@@ -308,7 +308,7 @@ static bool admit(struct vxc_snapshots *all, const struct snapshot *queued)
     return true;
 }
 
-static struct snapshot *of_owner(struct vxc_snapshots *all, const void *owner)
+static struct snapshot *of_owner(struct vxc_snapshot_jobs *all, const void *owner)
 {
     struct snapshot *s = all == NULL || owner == NULL ? NULL : all->first;
 
@@ -318,13 +318,13 @@ static struct snapshot *of_owner(struct vxc_snapshots *all, const void *owner)
     return s;
 }
 
-static int check_request(struct vxc_snapshots *all, const struct vxc_snapshot_request *request,
+static int check_request(struct vxc_snapshot_jobs *all, const struct vxc_snapshot_request *request,
                          struct vxc_error *err)
 {
     if (all == NULL) {
         return vxc_error_set(err, VXC_EUNSUPPORTED, "this node does not support saving snapshots");
     }
-    if (request->compression >= VXC_IMAGE_COMPRESSIONS) {
+    if (request->compression >= VXC_SNAPSHOT_CODECS) {
         return vxc_error_set(err, VXC_EINVAL, "unknown snapshot compression method %u",
                              request->compression);
     }
@@ -332,14 +332,15 @@ static int check_request(struct vxc_snapshots *all, const struct vxc_snapshot_re
         return vxc_error_set(err, VXC_EBUSY, "this node has no state to save yet; retry later");
     }
     if (of_owner(all, request->owner) != NULL || (!request->is_streamed && !admit(all, NULL))) {
-        vxc_snapshots_hurry(all);
+        vxc_snapshot_jobs_hurry(all);
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
     return 0;
 }
 
-int vxc_snapshots_begin(struct vxc_snapshots *all, const struct vxc_snapshot_request *request,
-                        uint64_t *id, struct vxc_error *err)
+int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *all,
+                            const struct vxc_snapshot_request *request, uint64_t *id,
+                            struct vxc_error *err)
 {
     const int rv = check_request(all, request, err);
     struct snapshot **link;
@@ -359,7 +360,7 @@ int vxc_snapshots_begin(struct vxc_snapshots *all, const struct vxc_snapshot_req
     s->state = request->is_streamed ? QUEUED : COMMITTING;
     s->index = vxc_replica_ask_commit(all->replica); /* what is acknowledged is applied */
     s->asked_ms = s->began_ms = now_ms(all);
-    vxc_pace_init(&s->pace);
+    vxc_snapshot_throttle_init(&s->pace);
     for (link = &all->first; *link != NULL; link = &(*link)->next) {
     }
     *link = s;
@@ -380,11 +381,11 @@ static int create_spool(struct snapshot *s)
 
 static void start_writing(struct snapshot *s)
 {
-    const struct vxc_snapshots_options *options = &s->all->options;
+    const struct vxc_snapshot_jobs_options *options = &s->all->options;
     int rv = s->target != NULL ? 0 : create_spool(s);
 
-    s->write = (struct vxc_image_write_options){
-        .compression = (enum vxc_image_compression)s->request.compression,
+    s->write = (struct vxc_snapshot_write_options){
+        .compression = (enum vxc_snapshot_codec)s->request.compression,
         .node_id = options->node_id,
         .origin = options->origin,
         .saved_at_us = options->clock->wall_us(options->clock->data)};
@@ -406,13 +407,13 @@ static void start_writing(struct snapshot *s)
 }
 
 /* Whether the snapshots that have ended have released their disk space and their commits. */
-static bool are_others_released(struct vxc_snapshots *all)
+static bool are_others_released(struct vxc_snapshot_jobs *all)
 {
     bool are_released = true;
 
     for (struct snapshot *s = all->first; s != NULL; s = s->next) {
         if (s->has_thread && (s->state == FAILED || s->state == DROPPED)) {
-            vxc_pace_end(&s->pace);
+            vxc_snapshot_throttle_end(&s->pace);
             are_released = false;
         }
     }
@@ -437,11 +438,11 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
 {
     const uint64_t done = vxc_max_u64(atomic_load(&s->done), 1);
     const uint64_t left = atomic_load(&s->total) - vxc_min_u64(done, atomic_load(&s->total));
-    struct vxc_pace_cost cost = {.spilled_bytes = range->spilled_bytes,
-                                 .remaining_bytes =
-                                     (uint64_t)((double)range->end / (double)done * (double)left),
-                                 .headroom_bytes = headroom(s->all),
-                                 .reserve_bytes = space->reserve};
+    struct vxc_snapshot_throttle_cost cost = {
+        .spilled_bytes = range->spilled_bytes,
+        .remaining_bytes = (uint64_t)((double)range->end / (double)done * (double)left),
+        .headroom_bytes = headroom(s->all),
+        .reserve_bytes = space->reserve};
     struct vxc_error ignored;
 
     /* Either difference alone also counts space that something else has taken. */
@@ -450,15 +451,15 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
                     s->first_headroom - vxc_min_u64(s->first_headroom, cost.headroom_bytes) +
                         space->reserve - vxc_min_u64(space->reserve, space->preallocated));
     s->behind_ms += ms;
-    switch (vxc_pace_judge_reader(&s->pace, &cost)) {
-    case VXC_PACE_WAIT:
+    switch (vxc_snapshot_throttle_judge_reader(&s->pace, &cost)) {
+    case VXC_SNAPSHOT_THROTTLE_WAIT:
         break;
-    case VXC_PACE_SPILL:
+    case VXC_SNAPSHOT_THROTTLE_SPILL:
         if (!range->is_spilling) {
             (void)vxc_spool_spill(s->spool, s->all->folder, &ignored); /* it can still wait */
         }
         break;
-    case VXC_PACE_ABORT:
+    case VXC_SNAPSHOT_THROTTLE_ABORT:
         fail(s, VXC_ENOSPC,
              "the snapshot is read too slowly, and the writes since its start would fill the data "
              "disk; use a faster destination, or free disk space on the node");
@@ -468,16 +469,16 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
 
 static void pace(struct snapshot *s, uint64_t log_bytes)
 {
-    const struct vxc_snapshots *all = s->all;
-    const struct vxc_pace_load load = {vxc_fsm_work(all->fsm), vxc_fsm_stalls(all->fsm),
-                                       vxc_fsm_stalled_us(all->fsm)};
+    const struct vxc_snapshot_jobs *all = s->all;
+    const struct vxc_snapshot_throttle_load load = {
+        vxc_fsm_work(all->fsm), vxc_fsm_stalls(all->fsm), vxc_fsm_stalled_us(all->fsm)};
     const uint64_t ms = s->pace.first_file_bytes == 0 ? 0 : now_ms(all) - s->pace.looked_ms;
     struct vxc_store_space space = {.disk_free = UINT64_MAX};
     struct vxc_store_stats stats;
 
     (void)vxc_store_space(all->store, &space); /* unknown space is unlimited */
     vxc_store_stats(all->store, &stats);
-    vxc_pace_look(&s->pace, now_ms(all), load, &stats, log_bytes, space.disk_free);
+    vxc_snapshot_throttle_look(&s->pace, now_ms(all), load, &stats, log_bytes, space.disk_free);
     if (s->state == WRITING && s->request.is_streamed) {
         const struct vxc_spool_range range = vxc_spool_range(s->spool);
 
@@ -495,7 +496,7 @@ static void yield_space(struct snapshot *s)
         return;
     }
     s->yields_space = true;
-    vxc_pace_end(&s->pace);
+    vxc_snapshot_throttle_end(&s->pace);
     atomic_store(&s->is_canceled, true);
 }
 
@@ -514,7 +515,7 @@ static void turn(struct snapshot *s, uint64_t log_bytes)
     if (s->state == COMMITTING) {
         await_commit(s);
     }
-    if ((s->state == WRITING || s->state == READY) && vxc_pace_is_due(&s->pace, now)) {
+    if ((s->state == WRITING || s->state == READY) && vxc_snapshot_throttle_is_due(&s->pace, now)) {
         pace(s, log_bytes);
     }
     if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->all->replica)) {
@@ -522,32 +523,33 @@ static void turn(struct snapshot *s, uint64_t log_bytes)
     }
 }
 
-uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, uint64_t log_bytes)
+uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *all, uint64_t log_bytes)
 {
     uint64_t wait_ms = UINT64_MAX;
 
     free_dropped(all, false);
     for (struct snapshot *s = all->first; s != NULL; s = s->next) {
         turn(s, log_bytes);
-        wait_ms = vxc_min_u64(wait_ms, s->state == COMMITTING ? COMMIT_POLL_MS : VXC_PACE_LOOK_MS);
+        wait_ms = vxc_min_u64(wait_ms, s->state == COMMITTING ? COMMIT_POLL_MS
+                                                              : VXC_SNAPSHOT_THROTTLE_LOOK_MS);
         if (s->state == QUEUED) {
-            vxc_snapshots_hurry(all);
+            vxc_snapshot_jobs_hurry(all);
         }
     }
     return wait_ms;
 }
 
-void vxc_snapshots_hurry(struct vxc_snapshots *all)
+void vxc_snapshot_jobs_hurry(struct vxc_snapshot_jobs *all)
 {
     for (struct snapshot *s = all->first; s != NULL && s->state != QUEUED; s = s->next) {
-        vxc_pace_end(&s->pace);
+        vxc_snapshot_throttle_end(&s->pace);
     }
 }
 
 /* ---- the owner's requests ---- */
 
-int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id,
-                       struct vxc_snapshot_view *view, struct vxc_error *err)
+int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id,
+                           struct vxc_snapshot_view *view, struct vxc_error *err)
 {
     struct vxc_spool_range range = {0};
     struct snapshot *s = of_owner(all, owner);
@@ -582,12 +584,13 @@ int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id
     return 0;
 }
 
-int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id, uint64_t offset,
-                       uint32_t size, struct vxc_buffer *out, struct vxc_error *err)
+int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id,
+                           uint64_t offset, uint32_t size, struct vxc_buffer *out,
+                           struct vxc_error *err)
 {
     struct vxc_snapshot_view view;
     struct snapshot *s = of_owner(all, owner);
-    int rv = vxc_snapshots_look(all, owner, id, &view, err);
+    int rv = vxc_snapshot_jobs_look(all, owner, id, &view, err);
 
     if (rv != 0) {
         return rv;
@@ -617,7 +620,7 @@ int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id
     return rv;
 }
 
-void vxc_snapshots_release(struct vxc_snapshots *all, const void *owner, uint64_t offset)
+void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *all, const void *owner, uint64_t offset)
 {
     const struct snapshot *s = of_owner(all, owner);
 
@@ -626,18 +629,18 @@ void vxc_snapshots_release(struct vxc_snapshots *all, const void *owner, uint64_
     }
 }
 
-bool vxc_snapshots_end(struct vxc_snapshots *all, const void *owner, uint64_t id)
+bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id)
 {
     const struct snapshot *s = of_owner(all, owner);
 
     if (s == NULL || s->id != id) {
         return false;
     }
-    vxc_snapshots_forget(all, owner);
+    vxc_snapshot_jobs_forget(all, owner);
     return true;
 }
 
-void vxc_snapshots_forget(struct vxc_snapshots *all, const void *owner)
+void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *all, const void *owner)
 {
     struct snapshot *s = of_owner(all, owner);
 

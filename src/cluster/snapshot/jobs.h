@@ -28,9 +28,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct vxc_snapshots;
+struct vxc_snapshot_jobs;
 
-struct vxc_snapshots_options {
+struct vxc_snapshot_jobs_options {
     const char *folder; /* for spilled snapshots; created when it is needed; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
@@ -41,18 +41,19 @@ struct vxc_snapshots_options {
 };
 
 /* Removes the folder. VXC_ENOMEM. */
-int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc_snapshots **out,
-                         struct vxc_error *err);
+int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
+                             struct vxc_snapshot_jobs **out, struct vxc_error *err);
 /* Call it before the store is closed. */
-void vxc_snapshots_free(struct vxc_snapshots *snapshots);
+void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *snapshots);
 
 /* Ends all snapshots and waits for their threads; a save reports VXC_ECANCELED. The arguments are
  * borrowed, and all NULL while the node has no state. */
-void vxc_snapshots_attach(struct vxc_snapshots *snapshots, struct vxc_replica *replica,
-                          struct vxc_fsm *fsm, struct vxc_store *store);
+void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *snapshots, struct vxc_replica *replica,
+                              struct vxc_fsm *fsm, struct vxc_store *store);
 
-typedef void (*vxc_snapshots_done_cb)(void *data, int code, const struct vxc_image_info *info,
-                                      const struct vxc_error *err);
+typedef void (*vxc_snapshot_jobs_done_cb)(void *data, int code,
+                                          const struct vxc_snapshot_metadata *info,
+                                          const struct vxc_error *err);
 
 struct vxc_snapshot_request {
     const void *owner; /* only compared; it can have one snapshot. NULL for a save */
@@ -60,44 +61,46 @@ struct vxc_snapshot_request {
     bool is_streamed;
     /* For a save. If the begin succeeds, on_done is called exactly once. */
     const char *path;
-    vxc_snapshots_done_cb on_done;
+    vxc_snapshot_jobs_done_cb on_done;
     void *data;
 };
 
 /* VXC_EBUSY: there is no state, the owner has a snapshot, or this one is not streamed and would
  * have to wait. VXC_EINVAL: unknown compression. VXC_ENOMEM. */
-int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const struct vxc_snapshot_request *request,
-                        uint64_t *id, struct vxc_error *err);
+int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *snapshots,
+                            const struct vxc_snapshot_request *request, uint64_t *id,
+                            struct vxc_error *err);
 /* Ends a save that is in progress, and waits for its thread. */
-void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
+void vxc_snapshot_jobs_cancel(struct vxc_snapshot_jobs *snapshots);
 /* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
-uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, uint64_t log_bytes);
+uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *snapshots, uint64_t log_bytes);
 /* The existing snapshots are no longer paced. */
-void vxc_snapshots_hurry(struct vxc_snapshots *snapshots);
+void vxc_snapshot_jobs_hurry(struct vxc_snapshot_jobs *snapshots);
 
 struct vxc_snapshot_view {
     uint64_t id;
-    uint8_t step;  /* enum vxc_image_step */
+    uint8_t step;  /* enum vxc_snapshot_step */
     bool is_paced; /* at present; a reader should be slow too */
     bool is_ready; /* it is completely written */
     uint64_t done, total;
     uint64_t first_offset, file_bytes; /* the range that can be read */
     /* NULL while file_bytes is 0. Until it is ready, only the header and `databases` are valid. */
-    const struct vxc_image_info *image;
+    const struct vxc_snapshot_metadata *image;
 };
 /* VXC_ENOTFOUND: the owner has no such snapshot. Any other error is why it failed, and ends it. */
-int vxc_snapshots_look(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
-                       struct vxc_snapshot_view *view, struct vxc_error *err);
+int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
+                           struct vxc_snapshot_view *view, struct vxc_error *err);
 /* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
  * written yet. VXC_EINVAL: they were released. Otherwise fails like a look. */
-int vxc_snapshots_read(struct vxc_snapshots *snapshots, const void *owner, uint64_t id,
-                       uint64_t offset, uint32_t size, struct vxc_buffer *out,
-                       struct vxc_error *err);
+int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
+                           uint64_t offset, uint32_t size, struct vxc_buffer *out,
+                           struct vxc_error *err);
 /* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
-void vxc_snapshots_release(struct vxc_snapshots *snapshots, const void *owner, uint64_t offset);
+void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *snapshots, const void *owner,
+                               uint64_t offset);
 /* True if the owner had it. */
-bool vxc_snapshots_end(struct vxc_snapshots *snapshots, const void *owner, uint64_t id);
+bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id);
 /* The owner is gone. */
-void vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
+void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
 
 #endif

@@ -15,7 +15,7 @@ enum {
     LOOK_MS = 50,    /* between checks of a transfer */
     OFFER_MS = 1000, /* between two offers to a peer, and two attempts after a failure */
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
-    QUESTIONS_MAX = 2 * VXC_PEER_IMAGE_INFLIGHT,
+    QUESTIONS_MAX = 2 * VXC_PEER_SNAPSHOT_INFLIGHT,
     REPLAY_BYTES_MAX = 16 * 1024 * 1024, /* that a peer receives before a compaction overtakes it */
 };
 
@@ -52,9 +52,9 @@ struct consumer {
     struct question questions[QUESTIONS_MAX]; /* oldest first */
 };
 
-struct vxc_supply {
-    struct vxc_supply_options options;
-    struct vxc_snapshots *snapshots;
+struct vxc_snapshot_sender {
+    struct vxc_snapshot_sender_options options;
+    struct vxc_snapshot_jobs *snapshots;
     struct vxc_replica *replica; /* all four or none */
     struct vxc_fsm *fsm;
     struct vxc_store *store;
@@ -72,23 +72,23 @@ struct vxc_supply {
     struct vxc_buffer piece;
 };
 
-static uint64_t now_ms(const struct vxc_supply *s)
+static uint64_t now_ms(const struct vxc_snapshot_sender *s)
 {
     return vxc_clock_ms(s->options.clock);
 }
 
 /* Never 0, which on the wire means none. */
-static uint64_t name_of(const struct vxc_supply *s, const struct consumer *c)
+static uint64_t name_of(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     return (s->names << 16 ^ c->id) | 1ull << 63;
 }
 
-static bool is_remote(const struct vxc_supply *s, const struct consumer *c)
+static bool is_remote(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
 }
 
-static void send_code(struct vxc_supply *s, uint64_t peer, uint64_t image, uint64_t offset,
+static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t image, uint64_t offset,
                       int code)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
@@ -102,7 +102,7 @@ static void send_code(struct vxc_supply *s, uint64_t peer, uint64_t image, uint6
 /* ---- consumers ---- */
 
 /* Adds the peer if necessary. NULL if there is no state or no slot. */
-static struct consumer *find(struct vxc_supply *s, uint64_t peer)
+static struct consumer *find(struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct consumer *found = NULL;
 
@@ -121,10 +121,10 @@ static struct consumer *find(struct vxc_supply *s, uint64_t peer)
 }
 
 /* The peer receives VXC_ENOTFOUND for its next request. */
-static void drop_snapshot(struct vxc_supply *s, struct consumer *c, const char *why)
+static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     if (c->id != 0) {
-        vxc_snapshots_forget(s->snapshots, c);
+        vxc_snapshot_jobs_forget(s->snapshots, c);
         vxc_logger_event(s->options.logger, VXC_LOGGED_PEER_IMAGE_DROPPED,
                          "index=%" PRIu64 " why=\"%s\"", c->image_index, why);
     }
@@ -133,24 +133,24 @@ static void drop_snapshot(struct vxc_supply *s, struct consumer *c, const char *
 }
 
 /* Also releases its log. */
-static void remove_consumer(struct vxc_supply *s, struct consumer *c, const char *why)
+static void remove_consumer(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     drop_snapshot(s, c, why);
     vxc_buffer_free(&c->configuration);
     *c = (struct consumer){0};
 }
 
-static void postpone_remote(struct vxc_supply *s, const char *why)
+static void postpone_remote(struct vxc_snapshot_sender *s, const char *why)
 {
-    s->remote_delay_ms = vxc_backoff_next(VXC_REMOTE_IMAGE_DELAY_MS_MIN,
-                                          VXC_REMOTE_IMAGE_DELAY_MS_MAX, s->remote_delay_ms);
+    s->remote_delay_ms = vxc_backoff_next(VXC_REMOTE_SNAPSHOT_DELAY_MS_MIN,
+                                          VXC_REMOTE_SNAPSHOT_DELAY_MS_MAX, s->remote_delay_ms);
     s->remote_retry_ms = now_ms(s) + s->remote_delay_ms;
     vxc_logger_event(s->options.logger, VXC_LOGGED_REMOTE_SNAPSHOT_ABANDONED,
                      "retry_ms=%" PRIu64 " why=\"%s\"", s->remote_delay_ms, why);
 }
 
 /* The transfer has failed, and the next one may fail for the same reason. */
-static void abandon(struct vxc_supply *s, struct consumer *c, const char *why)
+static void abandon(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     if (c->is_waiting && c->offer.index == 0) {
         send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* it can ask another member */
@@ -162,7 +162,7 @@ static void abandon(struct vxc_supply *s, struct consumer *c, const char *why)
     remove_consumer(s, c, why);
 }
 
-static bool is_postponed(struct vxc_supply *s, const struct consumer *c)
+static bool is_postponed(struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     if (!is_remote(s, c)) {
         return false;
@@ -176,7 +176,7 @@ static bool is_postponed(struct vxc_supply *s, const struct consumer *c)
 /* ---- the held log ---- */
 
 /* 0 unless this node is the primary. */
-static uint64_t match_index(const struct vxc_supply *s, uint64_t peer)
+static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count = vxc_replica_members(s->replica, members);
@@ -190,7 +190,7 @@ static uint64_t match_index(const struct vxc_supply *s, uint64_t peer)
 }
 
 /* On a full disk the log needs its segments back for deletes. */
-static uint64_t held_bytes_max(const struct vxc_supply *s, const struct consumer *c)
+static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     struct vxc_log_stats log;
 
@@ -209,7 +209,7 @@ static uint64_t held_bytes_max(const struct vxc_supply *s, const struct consumer
  * log could be compacted up to the last or the next commit of the state, and the peer would need
  * another one. For a remote standby, log retention prevents that. With little disk space, writes
  * need it more. */
-static bool track_replay(struct vxc_supply *s, struct consumer *c)
+static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t match = match_index(s, c->peer);
     const bool has_advanced = match != c->match_index;
@@ -234,7 +234,7 @@ static bool track_replay(struct vxc_supply *s, struct consumer *c)
            vxc_log_bytes_after(s->log, match) <= REPLAY_BYTES_MAX;
 }
 
-static void judge(struct vxc_supply *s, struct consumer *c)
+static void judge(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     if (track_replay(s, c)) {
         s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
@@ -254,7 +254,7 @@ static void judge(struct vxc_supply *s, struct consumer *c)
 }
 
 /* Pacing must not prolong a loss of redundancy, nor be the reason that a transfer fails. */
-static bool is_urgent(const struct vxc_supply *s, const struct consumer *c)
+static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     return is_remote(s, c) || !vxc_replica_can_do_without(s->replica, c->peer) || s->has_failed ||
            vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c) / 4 ||
@@ -265,7 +265,7 @@ static bool is_urgent(const struct vxc_supply *s, const struct consumer *c)
 
 /* It names the last commit. The snapshot is only made when the peer requests it, possibly from
  * another member, and ends there or later. */
-static void offer(struct vxc_supply *s, struct consumer *c)
+static void offer(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(s->store);
 
@@ -284,15 +284,15 @@ static void offer(struct vxc_supply *s, struct consumer *c)
     }
     c->needs_offer = false;
     c->offered_ms = now_ms(s);
-    vxc_replica_offer_image(s->replica, c->peer, &c->offer);
+    vxc_replica_offer_snapshot(s->replica, c->peer, &c->offer);
 }
 
 /* ---- the snapshot ---- */
 
-static void begin(struct vxc_supply *s, struct consumer *c)
+static void begin(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const struct vxc_snapshot_request request = {
-        .owner = c, .compression = VXC_IMAGE_LZ4, .is_streamed = c->want.stream};
+        .owner = c, .compression = VXC_SNAPSHOT_CODEC_LZ4, .is_streamed = c->want.stream};
     const uint64_t applied = vxc_fsm_applied_index(s->fsm);
     struct vxc_error err = {0};
 
@@ -300,17 +300,17 @@ static void begin(struct vxc_supply *s, struct consumer *c)
         send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further */
         c->is_waiting = false;
     } else if (now_ms(s) >= s->retry_ms && !is_postponed(s, c) &&
-               vxc_snapshots_begin(s->snapshots, &request, &c->id, &err) == 0) {
+               vxc_snapshot_jobs_begin(s->snapshots, &request, &c->id, &err) == 0) {
         c->is_streamed = request.is_streamed;
         c->state_bytes = vxc_store_size(s->store);
         c->held_index = applied;
     }
 }
 
-static void look(struct vxc_supply *s, struct consumer *c)
+static void look(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     struct vxc_error err = {0};
-    const int rv = vxc_snapshots_look(s->snapshots, c, c->id, &c->view, &err);
+    const int rv = vxc_snapshot_jobs_look(s->snapshots, c, c->id, &c->view, &err);
 
     if (rv == VXC_ENOTFOUND) {
         drop_snapshot(s, c, "another peer needs a snapshot");
@@ -328,9 +328,9 @@ static bool can_name(const struct consumer *c)
     return c->is_streamed ? c->image_index != 0 : c->view.is_ready;
 }
 
-static void name_snapshot(struct vxc_supply *s, struct consumer *c)
+static void name_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
 {
-    const struct vxc_image_info *info = c->view.image;
+    const struct vxc_snapshot_metadata *info = c->view.image;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
 
     m.peer_image.image = name_of(s, c);
@@ -346,7 +346,7 @@ static void name_snapshot(struct vxc_supply *s, struct consumer *c)
 
 /* Whether the peer's snapshot can serve its request. A peer that had no space for it may have
  * enough for a state that has shrunk since. */
-static bool can_reuse(struct vxc_supply *s, const struct consumer *c)
+static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     const uint64_t offset = c->want.image == name_of(s, c) ? c->want.offset : 0;
     const bool has_shrunk =
@@ -362,7 +362,7 @@ static bool can_reuse(struct vxc_supply *s, const struct consumer *c)
 
 /* Sends the next piece of the oldest request, and returns its size. Longer turns send larger
  * pieces, so a paced rate does not depend on the load. */
-static uint64_t answer_some(struct vxc_supply *s, struct consumer *c)
+static uint64_t answer_some(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
@@ -371,17 +371,19 @@ static uint64_t answer_some(struct vxc_supply *s, struct consumer *c)
     const bool is_past_end = q->offset >= c->view.file_bytes;
     struct vxc_error err = {0};
 
-    if ((is_past_end && !c->view.is_ready) || (c->view.is_paced && elapsed_ms < VXC_PACE_SEND_MS)) {
+    if ((is_past_end && !c->view.is_ready) ||
+        (c->view.is_paced && elapsed_ms < VXC_SNAPSHOT_THROTTLE_SEND_MS)) {
         return 0;
     }
     piece->image = name_of(s, c);
     piece->offset = q->offset;
     if (!is_past_end) {
         const uint64_t size_max =
-            c->view.is_paced ? elapsed_ms * VXC_PACE_SEND_BYTES_PER_MS : q->size;
+            c->view.is_paced ? elapsed_ms * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS : q->size;
 
-        piece->code = vxc_snapshots_read(s->snapshots, c, c->id, q->offset,
-                                         (uint32_t)vxc_min_u64(q->size, size_max), &s->piece, &err);
+        piece->code =
+            vxc_snapshot_jobs_read(s->snapshots, c, c->id, q->offset,
+                                   (uint32_t)vxc_min_u64(q->size, size_max), &s->piece, &err);
         piece->bytes = piece->code == 0 ? vxc_buffer_slice(&s->piece) : piece->bytes;
     }
     if (s->options.send(s->options.data, c->peer, &m) == VXC_EBUSY) {
@@ -397,7 +399,7 @@ static uint64_t answer_some(struct vxc_supply *s, struct consumer *c)
 }
 
 /* One piece for each peer in turn, until the turn has sent enough. True if requests remain. */
-static bool answer_all(struct vxc_supply *s)
+static bool answer_all(struct vxc_snapshot_sender *s)
 {
     uint64_t sent = 0;
     bool has_more = false;
@@ -409,7 +411,7 @@ static bool answer_all(struct vxc_supply *s)
             (s->options.is_full != NULL && s->options.is_full(s->options.data, c->peer))) {
             continue;
         }
-        sent += sent < VXC_PEER_IMAGE_TURN_BYTES ? answer_some(s, c) : 0;
+        sent += sent < VXC_PEER_SNAPSHOT_TURN_BYTES ? answer_some(s, c) : 0;
         has_more = has_more || c->questions_count != 0;
     }
     s->first = (s->first + 1) % PEERS_MAX;
@@ -418,7 +420,7 @@ static bool answer_all(struct vxc_supply *s)
 
 /* ---- input ---- */
 
-void vxc_supply_on_wanted(struct vxc_supply *s, uint64_t peer)
+void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct consumer *c = find(s, peer);
 
@@ -427,7 +429,8 @@ void vxc_supply_on_wanted(struct vxc_supply *s, uint64_t peer)
     }
 }
 
-static void on_want(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_peer_image_want *want)
+static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
+                    const struct vxc_msg_peer_image_want *want)
 {
     struct consumer *c = find(s, peer);
 
@@ -446,7 +449,8 @@ static void on_want(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_pe
     }
 }
 
-static void on_read(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_peer_image_read *read)
+static void on_read(struct vxc_snapshot_sender *s, uint64_t peer,
+                    const struct vxc_msg_peer_image_read *read)
 {
     struct consumer *c = find(s, peer);
 
@@ -454,7 +458,7 @@ static void on_read(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_pe
         send_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
         return;
     }
-    vxc_snapshots_release(s->snapshots, c, read->stored);
+    vxc_snapshot_jobs_release(s->snapshots, c, read->stored);
     if (c->questions_count != 0 && read->offset <= c->questions[c->questions_count - 1].offset) {
         c->questions_count = 0; /* it repeats its requests, and must not take this for silence */
         send_code(s, peer, read->image, read->offset, VXC_EBUSY);
@@ -464,7 +468,8 @@ static void on_read(struct vxc_supply *s, uint64_t peer, const struct vxc_msg_pe
     }
 }
 
-void vxc_supply_on_message(struct vxc_supply *s, uint64_t peer, const struct vxc_message *message)
+void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *s, uint64_t peer,
+                                    const struct vxc_message *message)
 {
     if (peer != 0 && message->kind == VXC_KIND_PEER_IMAGE_WANT) {
         on_want(s, peer, &message->peer_image_want);
@@ -476,13 +481,13 @@ void vxc_supply_on_message(struct vxc_supply *s, uint64_t peer, const struct vxc
 
 /* ---- turns ---- */
 
-static void serve(struct vxc_supply *s, struct consumer *c)
+static void serve(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     if (c->needs_offer && now_ms(s) - c->offered_ms >= OFFER_MS) {
         offer(s, c);
     }
     if (c->id != 0 && is_urgent(s, c)) {
-        vxc_snapshots_hurry(s->snapshots);
+        vxc_snapshot_jobs_hurry(s->snapshots);
     }
     if (c->id != 0) {
         look(s, c);
@@ -497,9 +502,9 @@ static void serve(struct vxc_supply *s, struct consumer *c)
     }
 }
 
-uint64_t vxc_supply_turn(struct vxc_supply *s)
+uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *s)
 {
-    const uint64_t wait_ms = vxc_snapshots_turn(
+    const uint64_t wait_ms = vxc_snapshot_jobs_turn(
         s->snapshots, s->held_index == UINT64_MAX ? 0 : vxc_log_bytes_after(s->log, s->held_index));
 
     if (!s->is_active) {
@@ -522,7 +527,7 @@ uint64_t vxc_supply_turn(struct vxc_supply *s)
     return answer_all(s) ? 1 : vxc_min_u64(wait_ms, LOOK_MS);
 }
 
-uint64_t vxc_supply_index(const struct vxc_supply *s)
+uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *s)
 {
     uint64_t index = 0;
 
@@ -534,14 +539,14 @@ uint64_t vxc_supply_index(const struct vxc_supply *s)
 
 /* ---- creation and teardown ---- */
 
-int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_supply **supply,
-                      struct vxc_error *err)
+int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
+                               struct vxc_snapshot_sender **supply, struct vxc_error *err)
 {
-    const struct vxc_snapshots_options snapshots = {.folder = options->folder,
-                                                    .clock = options->clock,
-                                                    .logger = options->logger,
-                                                    .node_id = options->node_id};
-    struct vxc_supply *s = vxc_calloc(1, sizeof *s);
+    const struct vxc_snapshot_jobs_options snapshots = {.folder = options->folder,
+                                                        .clock = options->clock,
+                                                        .logger = options->logger,
+                                                        .node_id = options->node_id};
+    struct vxc_snapshot_sender *s = vxc_calloc(1, sizeof *s);
     int rv;
 
     if (s == NULL) {
@@ -550,7 +555,7 @@ int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_suppl
     s->options = *options;
     s->held_index = UINT64_MAX;
     options->clock->random(options->clock->data, &s->names, sizeof s->names);
-    rv = vxc_snapshots_create(&snapshots, &s->snapshots, err);
+    rv = vxc_snapshot_jobs_create(&snapshots, &s->snapshots, err);
     if (rv != 0) {
         vxc_free(s);
         return rv;
@@ -559,8 +564,9 @@ int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_suppl
     return 0;
 }
 
-void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, struct vxc_fsm *fsm,
-                            struct vxc_store *store, struct vxc_log *log)
+void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *s, struct vxc_replica *replica,
+                                     struct vxc_fsm *fsm, struct vxc_store *store,
+                                     struct vxc_log *log)
 {
     for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
         remove_consumer(s, c, "the state was replaced");
@@ -568,7 +574,7 @@ void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, s
     if (s->held_index != UINT64_MAX) {
         vxc_replica_hold_log(s->replica, UINT64_MAX);
     }
-    vxc_snapshots_attach(s->snapshots, replica, fsm, store);
+    vxc_snapshot_jobs_attach(s->snapshots, replica, fsm, store);
     s->is_active = false;
     s->held_index = UINT64_MAX;
     s->replica = replica;
@@ -577,11 +583,11 @@ void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, s
     s->log = log;
 }
 
-void vxc_supply_free(struct vxc_supply *s)
+void vxc_snapshot_sender_free(struct vxc_snapshot_sender *s)
 {
     if (s != NULL) {
-        vxc_supply_set_replica(s, NULL, NULL, NULL, NULL);
-        vxc_snapshots_free(s->snapshots);
+        vxc_snapshot_sender_set_replica(s, NULL, NULL, NULL, NULL);
+        vxc_snapshot_jobs_free(s->snapshots);
         vxc_buffer_free(&s->piece);
         vxc_free(s);
     }

@@ -5,7 +5,7 @@
  *                    last commit, and the log after that is held.
  *   peer_image_want  Starts a snapshot for that peer, or continues the one that it has in part.
  *                    The response is peer_image, or peer_image_bytes with VXC_EBUSY until then.
- *   peer_image_read  Answered in order, with at most VXC_PEER_IMAGE_TURN_BYTES per turn, so that
+ *   peer_image_read  Answered in order, with at most VXC_PEER_SNAPSHOT_TURN_BYTES per turn, so that
  *                    heartbeats pass between.
  *
  * The snapshots come from a separate instance of jobs.h, so peers and clients do not wait for
@@ -31,9 +31,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct vxc_supply;
+struct vxc_snapshot_sender;
 
-struct vxc_supply_options {
+struct vxc_snapshot_sender_options {
     const char *folder; /* DATA/outgoing; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
@@ -47,25 +47,26 @@ struct vxc_supply_options {
 };
 
 /* Removes the folder. VXC_ENOMEM. */
-int vxc_supply_create(const struct vxc_supply_options *options, struct vxc_supply **supply,
-                      struct vxc_error *err);
+int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
+                               struct vxc_snapshot_sender **supply, struct vxc_error *err);
 /* Before the store is closed. NULL is fine. */
-void vxc_supply_free(struct vxc_supply *supply);
+void vxc_snapshot_sender_free(struct vxc_snapshot_sender *supply);
 
 /* What is supplied from; all NULL while there is no state, and then there is no image. Waits for
  * the thread of one that is being made. All borrowed. */
-void vxc_supply_set_replica(struct vxc_supply *supply, struct vxc_replica *replica,
-                            struct vxc_fsm *fsm, struct vxc_store *store, struct vxc_log *log);
+void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *supply,
+                                     struct vxc_replica *replica, struct vxc_fsm *fsm,
+                                     struct vxc_store *store, struct vxc_log *log);
 
 /* The replica's hook. */
-void vxc_supply_on_wanted(struct vxc_supply *supply, uint64_t peer);
+void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *supply, uint64_t peer);
 /* Messages 321 and 322 of a peer; others are ignored. */
-void vxc_supply_on_message(struct vxc_supply *supply, uint64_t peer,
-                           const struct vxc_message *message);
+void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *supply, uint64_t peer,
+                                    const struct vxc_message *message);
 /* Part of each turn; returns ms until it wants the next. */
-uint64_t vxc_supply_turn(struct vxc_supply *supply);
+uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *supply);
 
 /* Where the newest snapshot for a peer ends; 0 = there is none. */
-uint64_t vxc_supply_index(const struct vxc_supply *supply);
+uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *supply);
 
 #endif

@@ -11,25 +11,26 @@ enum {
     PAUSE_NS_MIN = 200 * 1000, /* a shorter one would mostly be timer slack */
     POLL_NS = 10 * 1000 * 1000,
     POLLS_MAX = 200,             /* for one chunk, so that the receiver sees progress */
-    UNUSED_STALLS_MAX = 2000,    /* those of VXC_PACE_LOOK_MS on a fast disk */
+    UNUSED_STALLS_MAX = 2000,    /* those of VXC_SNAPSHOT_THROTTLE_LOOK_MS on a fast disk */
     STALLED_US_PER_MS_MIN = 333, /* from this, the disk limits the requests */
 };
 
-void vxc_pace_init(struct vxc_pace *pace)
+void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *pace)
 {
     pace->ended = pace->is_written = pace->is_overgrown = false;
     pace->first_file_bytes = pace->cpu_ns = pace->faults = pace->used_stalls = 0;
     atomic_store(&pace->pauses, false);
 }
 
-bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms)
+bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *pace, uint64_t now_ms)
 {
-    return pace->first_file_bytes == 0 || now_ms - pace->looked_ms >= VXC_PACE_LOOK_MS;
+    return pace->first_file_bytes == 0 || now_ms - pace->looked_ms >= VXC_SNAPSHOT_THROTTLE_LOOK_MS;
 }
 
-void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
-                   const struct vxc_store_stats *store, uint64_t log_bytes,
-                   uint64_t disk_free_bytes)
+void vxc_snapshot_throttle_look(struct vxc_snapshot_throttle *pace, uint64_t now_ms,
+                                struct vxc_snapshot_throttle_load load,
+                                const struct vxc_store_stats *store, uint64_t log_bytes,
+                                uint64_t disk_free_bytes)
 {
     const uint64_t ms = now_ms - pace->looked_ms;
 
@@ -40,7 +41,7 @@ void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load 
         pace->growth_bytes_max = vxc_min_u64(store->live_bytes / 2, disk_free_bytes / 4);
         pace->log_bytes_max = vxc_min_u64(2 * store->live_bytes, disk_free_bytes / 4);
     } else if (pace->ended || log_bytes > pace->log_bytes_max || store->no_space) {
-        vxc_pace_end(pace);
+        vxc_snapshot_throttle_end(pace);
     } else if (pace->is_overgrown) {
         atomic_store(&pace->pauses, false);
     } else {
@@ -49,22 +50,22 @@ void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load 
 
         pace->growth_bytes_max = is_cold ? pace->log_bytes_max : pace->growth_bytes_max;
         atomic_store(&pace->shares_reads, is_cold);
-        atomic_store(&pace->work_per_s, is_cold
-                                            ? VXC_PACE_FULL_WORK_PER_S
-                                            : vxc_min_u64(work_per_s, VXC_PACE_FULL_WORK_PER_S));
-        atomic_store(&pace->pauses, work_per_s >= VXC_PACE_BUSY_WORK_PER_S);
+        atomic_store(&pace->work_per_s,
+                     is_cold ? VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S
+                             : vxc_min_u64(work_per_s, VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S));
+        atomic_store(&pace->pauses, work_per_s >= VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S);
     }
     atomic_store(&pace->stalls, load.stalls);
     pace->looked_ms = now_ms;
     pace->load = load;
 }
 
-void vxc_pace_note_written(struct vxc_pace *pace)
+void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *pace)
 {
     pace->is_written = true;
 }
 
-void vxc_pace_end(struct vxc_pace *pace)
+void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *pace)
 {
     pace->ended = true;
     atomic_store(&pace->pauses, false);
@@ -72,24 +73,26 @@ void vxc_pace_end(struct vxc_pace *pace)
 
 /* A spill must leave a third of the space, and an abort leaves a quarter, so that an inexact
  * estimate does not waste the spill. On a full disk, a few commits may use the reserve. */
-enum vxc_pace_verdict vxc_pace_judge_reader(const struct vxc_pace *pace,
-                                            const struct vxc_pace_cost *cost)
+enum vxc_snapshot_throttle_verdict
+vxc_snapshot_throttle_judge_reader(const struct vxc_snapshot_throttle *pace,
+                                   const struct vxc_snapshot_throttle_cost *cost)
 {
     const uint64_t used = cost->pinned_bytes + cost->spilled_bytes;
 
     if (used / 3 > cost->headroom_bytes && used > cost->reserve_bytes / 4) {
-        return VXC_PACE_ABORT;
+        return VXC_SNAPSHOT_THROTTLE_ABORT;
     }
     return pace->is_overgrown && (used + 3 * cost->remaining_bytes) / 2 <= cost->headroom_bytes
-               ? VXC_PACE_SPILL
-               : VXC_PACE_WAIT;
+               ? VXC_SNAPSHOT_THROTTLE_SPILL
+               : VXC_SNAPSHOT_THROTTLE_WAIT;
 }
 
 /* By count: a disk with an IOPS limit lets a short burst take all reads of a period. */
-static void share_reads(struct vxc_pace *pace)
+static void share_reads(struct vxc_snapshot_throttle *pace)
 {
     const uint64_t faults = vxc_stall_faults();
-    const uint64_t due = pace->used_stalls + (faults - pace->faults) * VXC_PACE_STALLS_PER_READ;
+    const uint64_t due =
+        pace->used_stalls + (faults - pace->faults) * VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ;
 
     for (int i = 0; i < POLLS_MAX && atomic_load(&pace->pauses) &&
                     atomic_load(&pace->shares_reads) && atomic_load(&pace->stalls) < due;
@@ -102,10 +105,10 @@ static void share_reads(struct vxc_pace *pace)
     pace->used_stalls = stalls - vxc_min_u64(stalls - vxc_min_u64(due, stalls), UNUSED_STALLS_MAX);
 }
 
-void vxc_pace_pause(struct vxc_pace *pace)
+void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *pace)
 {
-    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_PACE_PAUSE_TIMES,
-                                                .pause_max = VXC_PACE_PAUSE_NS_MAX};
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_SNAPSHOT_THROTTLE_PAUSE_TIMES,
+                                                .pause_max = VXC_SNAPSHOT_THROTTLE_PAUSE_NS_MAX};
     const bool pauses = atomic_load(&pace->pauses);
     struct timespec time;
     uint64_t cpu_ns, pause_ns;
@@ -114,7 +117,7 @@ void vxc_pace_pause(struct vxc_pace *pace)
     cpu_ns = (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
     pause_ns =
         vxc_duty_cycle_pause(&cycle, (cpu_ns - pace->cpu_ns) * atomic_load(&pace->work_per_s) /
-                                         VXC_PACE_FULL_WORK_PER_S);
+                                         VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S);
     if (!pauses || pause_ns >= PAUSE_NS_MIN) {
         pace->cpu_ns = cpu_ns;
     }

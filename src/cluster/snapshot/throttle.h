@@ -23,47 +23,50 @@
 #include <stdint.h>
 
 enum {
-    VXC_PACE_LOOK_MS = 100,
-    VXC_PACE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
-    VXC_PACE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
-    VXC_PACE_STALLS_PER_READ = 4,     /* of the event loop, for each disk read of the thread */
-    VXC_PACE_SEND_BYTES_PER_MS = 32 * 1024, /* to each member: a quarter of a 1 Gbit/s link */
-    VXC_PACE_SEND_MS = 2,                   /* between two pieces */
+    VXC_SNAPSHOT_THROTTLE_LOOK_MS = 100,
+    VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
+    VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
+    VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ =
+        4, /* of the event loop, for each disk read of the thread */
+    VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS =
+        32 * 1024,                     /* to each member: a quarter of a 1 Gbit/s link */
+    VXC_SNAPSHOT_THROTTLE_SEND_MS = 2, /* between two pieces */
 };
 
 /* Totals of the event loop; see vxc_fsm_work() and fsm/prefetch.h. */
-struct vxc_pace_load {
+struct vxc_snapshot_throttle_load {
     uint64_t work, stalls, stalled_us;
 };
 
-struct vxc_pace {
+struct vxc_snapshot_throttle {
     bool ended, is_written;
     bool is_overgrown; /* the state file has grown by more than growth_bytes_max */
     uint64_t looked_ms;
-    struct vxc_pace_load load;
+    struct vxc_snapshot_throttle_load load;
     uint64_t first_file_bytes; /* 0 = not looked yet */
     uint64_t growth_bytes_max, log_bytes_max;
     atomic_bool pauses, shares_reads;
     _Atomic uint64_t stalls;
-    _Atomic uint64_t work_per_s; /* at most VXC_PACE_FULL_WORK_PER_S */
+    _Atomic uint64_t work_per_s; /* at most VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S */
     /* Only the snapshot's thread uses these. */
     uint64_t cpu_ns, faults; /* at its last pause */
     uint64_t used_stalls;    /* that have earned it its reads so far */
 };
 
 /* Loop thread. `log_bytes` is the held log. */
-void vxc_pace_init(struct vxc_pace *pace);
-bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
-void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, struct vxc_pace_load load,
-                   const struct vxc_store_stats *store, uint64_t log_bytes,
-                   uint64_t disk_free_bytes);
+void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *pace);
+bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *pace, uint64_t now_ms);
+void vxc_snapshot_throttle_look(struct vxc_snapshot_throttle *pace, uint64_t now_ms,
+                                struct vxc_snapshot_throttle_load load,
+                                const struct vxc_store_stats *store, uint64_t log_bytes,
+                                uint64_t disk_free_bytes);
 /* The file is complete, so the snapshot no longer makes the state file grow. */
-void vxc_pace_note_written(struct vxc_pace *pace);
+void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *pace);
 /* The rest of the snapshot runs at full speed. */
-void vxc_pace_end(struct vxc_pace *pace);
+void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *pace);
 
 /* The disk space of a streamed snapshot whose reader is behind. */
-struct vxc_pace_cost {
+struct vxc_snapshot_throttle_cost {
     uint64_t pinned_bytes; /* in free pages that its commit keeps from being reused */
     uint64_t spilled_bytes;
     uint64_t remaining_bytes; /* of the snapshot; an estimate */
@@ -71,12 +74,17 @@ struct vxc_pace_cost {
     uint64_t reserve_bytes;   /* that deletes can use after that */
 };
 
-enum vxc_pace_verdict { VXC_PACE_WAIT, VXC_PACE_SPILL, VXC_PACE_ABORT };
+enum vxc_snapshot_throttle_verdict {
+    VXC_SNAPSHOT_THROTTLE_WAIT,
+    VXC_SNAPSHOT_THROTTLE_SPILL,
+    VXC_SNAPSHOT_THROTTLE_ABORT
+};
 
-enum vxc_pace_verdict vxc_pace_judge_reader(const struct vxc_pace *pace,
-                                            const struct vxc_pace_cost *cost);
+enum vxc_snapshot_throttle_verdict
+vxc_snapshot_throttle_judge_reader(const struct vxc_snapshot_throttle *pace,
+                                   const struct vxc_snapshot_throttle_cost *cost);
 
 /* The snapshot's thread, after each chunk. */
-void vxc_pace_pause(struct vxc_pace *pace);
+void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *pace);
 
 #endif

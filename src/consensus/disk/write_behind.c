@@ -18,7 +18,7 @@ enum {
 };
 
 /* Copies a base with its configuration, which lives in the buffer `place`. */
-static void keep_base(struct vxc_freeze *freeze, int place, struct vxc_log_base *to,
+static void keep_base(struct vxc_write_behind *freeze, int place, struct vxc_log_base *to,
                       const struct vxc_log_base *from)
 {
     struct vxc_buffer *buffer = &freeze->configurations[place];
@@ -32,7 +32,7 @@ static void keep_base(struct vxc_freeze *freeze, int place, struct vxc_log_base 
 }
 
 /* The store's last commit becomes the committed base. */
-static void note_committed(struct vxc_freeze *freeze)
+static void note_committed(struct vxc_write_behind *freeze)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(freeze->store);
 
@@ -46,20 +46,21 @@ static void note_committed(struct vxc_freeze *freeze)
               });
 }
 
-int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct vxc_store *store,
-                    struct vxc_fsm *fsm, const struct vxc_budget *budget, uint64_t idle_ms,
-                    uint64_t sync_log_bytes)
+int vxc_write_behind_init(struct vxc_write_behind *freeze, struct vxc_table *table,
+                          struct vxc_store *store, struct vxc_fsm *fsm,
+                          const struct vxc_budget *budget, uint64_t idle_ms,
+                          uint64_t sync_log_bytes)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(store);
 
-    *freeze = (struct vxc_freeze){
+    *freeze = (struct vxc_write_behind){
         .table = table,
         .store = store,
         .fsm = fsm,
         .budget = budget,
         .page_size = vxc_store_page_size(store),
         .disk_commit_bytes = UINT64_MAX,
-        .idle_ms = idle_ms != 0 ? idle_ms : VXC_FREEZE_IDLE_MS,
+        .idle_ms = idle_ms != 0 ? idle_ms : VXC_WRITE_BEHIND_IDLE_MS,
         .sync_log_bytes = sync_log_bytes != 0 ? sync_log_bytes : VXC_SYNC_LOG_BYTES,
     };
     for (size_t i = 0; i < sizeof freeze->configurations / sizeof freeze->configurations[0]; i++) {
@@ -80,7 +81,7 @@ int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct v
     return 0;
 }
 
-void vxc_freeze_deinit(struct vxc_freeze *freeze)
+void vxc_write_behind_deinit(struct vxc_write_behind *freeze)
 {
     vxc_buffer_free(&freeze->configuration);
     for (size_t i = 0; i < sizeof freeze->configurations / sizeof freeze->configurations[0]; i++) {
@@ -90,7 +91,8 @@ void vxc_freeze_deinit(struct vxc_freeze *freeze)
 
 /* ---- what happens to the state ---- */
 
-void vxc_freeze_configure(struct vxc_freeze *freeze, uint64_t index, struct vxc_slice configuration)
+void vxc_write_behind_configure(struct vxc_write_behind *freeze, uint64_t index,
+                                struct vxc_slice configuration)
 {
     vxc_buffer_clear(&freeze->configuration);
     vxc_need_memory(
@@ -99,7 +101,7 @@ void vxc_freeze_configure(struct vxc_freeze *freeze, uint64_t index, struct vxc_
     freeze->configuration_index = index;
 }
 
-void vxc_freeze_applied(struct vxc_freeze *freeze, uint64_t now_ms)
+void vxc_write_behind_applied(struct vxc_write_behind *freeze, uint64_t now_ms)
 {
     freeze->newest_ms = now_ms == 0 ? 1 : now_ms;
     if (freeze->applied_ms == 0 || freeze->only_ticks) {
@@ -108,7 +110,7 @@ void vxc_freeze_applied(struct vxc_freeze *freeze, uint64_t now_ms)
     freeze->only_ticks = false;
 }
 
-void vxc_freeze_ticked(struct vxc_freeze *freeze, uint64_t now_ms)
+void vxc_write_behind_ticked(struct vxc_write_behind *freeze, uint64_t now_ms)
 {
     if (freeze->applied_ms == 0) {
         freeze->applied_ms = now_ms == 0 ? 1 : now_ms;
@@ -116,12 +118,12 @@ void vxc_freeze_ticked(struct vxc_freeze *freeze, uint64_t now_ms)
     }
 }
 
-void vxc_freeze_logged(struct vxc_freeze *freeze, uint64_t bytes)
+void vxc_write_behind_logged(struct vxc_write_behind *freeze, uint64_t bytes)
 {
     freeze->logged_bytes += bytes;
 }
 
-void vxc_freeze_want(struct vxc_freeze *freeze, uint64_t index)
+void vxc_write_behind_want(struct vxc_write_behind *freeze, uint64_t index)
 {
     freeze->wanted = freeze->committed.index >= index ? 0 : index;
     if (freeze->wanted != 0) {
@@ -131,7 +133,7 @@ void vxc_freeze_want(struct vxc_freeze *freeze, uint64_t index)
 
 /* ---- commits ---- */
 
-static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
+static void freeze_applied(struct vxc_write_behind *freeze, bool is_checkpoint)
 {
     const unsigned place = vxc_table_frozen_batches(freeze->table);
     struct vxc_store_meta meta = {0};
@@ -140,7 +142,7 @@ static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
     vxc_fsm_flush(freeze->fsm, &meta); /* index, term, position and time are its own */
     meta.configuration_index = freeze->configuration_index;
     meta.configuration = vxc_buffer_slice(&freeze->configuration);
-    freeze->batches[place] = (struct vxc_freeze_batch){
+    freeze->batches[place] = (struct vxc_write_behind_batch){
         .logged_bytes = freeze->logged_bytes,
         .released_bytes = vxc_fsm_released_bytes(freeze->fsm),
         .is_checkpoint = is_checkpoint,
@@ -151,24 +153,24 @@ static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
     vxc_store_expect_large_commit(freeze->store, false);
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
-    vxc_freeze_collect(freeze); /* a synchronous store is done already */
+    vxc_write_behind_collect(freeze); /* a synchronous store is done already */
 }
 
-static void start_commit(struct vxc_freeze *freeze)
+static void start_commit(struct vxc_write_behind *freeze)
 {
     vxc_check(!vxc_table_freezing(freeze->table));
     freeze_applied(freeze, false);
 }
 
-void vxc_freeze_checkpoint(struct vxc_freeze *freeze)
+void vxc_write_behind_checkpoint(struct vxc_write_behind *freeze)
 {
-    vxc_freeze_collect(freeze);
+    vxc_write_behind_collect(freeze);
     if (!freeze->no_space && vxc_table_frozen_batches(freeze->table) < VXC_TABLE_FROZEN_MAX) {
         freeze_applied(freeze, true);
     }
 }
 
-static void look_at_store(struct vxc_freeze *freeze, struct vxc_store_stats *stats)
+static void look_at_store(struct vxc_write_behind *freeze, struct vxc_store_stats *stats)
 {
     vxc_store_stats(freeze->store, stats);
     freeze->no_space = stats->no_space;
@@ -180,9 +182,9 @@ static void look_at_store(struct vxc_freeze *freeze, struct vxc_store_stats *sta
 }
 
 /* The oldest frozen batch is in the store. */
-static void finish_commit(struct vxc_freeze *freeze)
+static void finish_commit(struct vxc_write_behind *freeze)
 {
-    const struct vxc_freeze_batch batch = freeze->batches[0];
+    const struct vxc_write_behind_batch batch = freeze->batches[0];
 
     memmove(&freeze->batches[0], &freeze->batches[1], sizeof freeze->batches - sizeof batch);
     note_committed(freeze);
@@ -196,7 +198,7 @@ static void finish_commit(struct vxc_freeze *freeze)
     vxc_table_thaw(freeze->table);
 }
 
-void vxc_freeze_collect(struct vxc_freeze *freeze)
+void vxc_write_behind_collect(struct vxc_write_behind *freeze)
 {
     struct vxc_store_stats stats;
 
@@ -209,7 +211,8 @@ void vxc_freeze_collect(struct vxc_freeze *freeze)
 }
 
 /* Bytes of the pages that a commit of the dirty rows may rewrite: one per row, or all of them. */
-static uint64_t changed_bytes(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+static uint64_t changed_bytes(const struct vxc_write_behind *freeze,
+                              const struct vxc_table_stats *stats)
 {
     return vxc_min_u64(stats->dirty_rows * freeze->page_size,
                        freeze->state_bytes + 2 * stats->frozen_bytes);
@@ -218,7 +221,7 @@ static uint64_t changed_bytes(const struct vxc_freeze *freeze, const struct vxc_
 /* Whether a commit of the dirty rows may need all the memory or all the disk space that one has.
  * LMDB copies each page that a row changes, and builds new pages for the values, which may stay
  * half empty. */
-static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+static bool fills_commit(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats)
 {
     const uint64_t changed = changed_bytes(freeze, stats);
     const uint64_t memory = vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) +
@@ -228,7 +231,7 @@ static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table
            changed + 2 * stats->dirty_bytes >= freeze->disk_commit_bytes;
 }
 
-bool vxc_freeze_deletes_fill_commit(const struct vxc_freeze *freeze, uint64_t rows)
+bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *freeze, uint64_t rows)
 {
     enum { DELETED_ROW_BYTES = 128 }; /* in the table, with a typical key */
 
@@ -236,7 +239,7 @@ bool vxc_freeze_deletes_fill_commit(const struct vxc_freeze *freeze, uint64_t ro
                                                           .dirty_bytes = rows * DELETED_ROW_BYTES});
 }
 
-static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+static bool is_large(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats)
 {
     if (fills_commit(freeze, stats)) {
         return true;
@@ -248,7 +251,7 @@ static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_sta
            stats->dirty_bytes >= freeze->budget->dirty / 4;
 }
 
-void vxc_freeze_by_size(struct vxc_freeze *freeze)
+void vxc_write_behind_by_size(struct vxc_write_behind *freeze)
 {
     struct vxc_table_stats stats;
 
@@ -262,7 +265,7 @@ void vxc_freeze_by_size(struct vxc_freeze *freeze)
 }
 
 /* The rows behind the running commit. Checkpoints split them, and add no space. */
-static struct vxc_table_stats waiting_rows(const struct vxc_freeze *freeze)
+static struct vxc_table_stats waiting_rows(const struct vxc_write_behind *freeze)
 {
     struct vxc_table_stats stats;
 
@@ -273,7 +276,7 @@ static struct vxc_table_stats waiting_rows(const struct vxc_freeze *freeze)
     return stats;
 }
 
-bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
+bool vxc_write_behind_holds_apply(const struct vxc_write_behind *freeze)
 {
     if (!vxc_table_freezing(freeze->table) || freeze->no_space) {
         return false;
@@ -283,9 +286,10 @@ bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
     return fills_commit(freeze, &stats);
 }
 
-bool vxc_freeze_is_congested(const struct vxc_freeze *freeze, uint64_t rows, uint64_t bytes)
+bool vxc_write_behind_is_congested(const struct vxc_write_behind *freeze, uint64_t rows,
+                                   uint64_t bytes)
 {
-    if (!vxc_freeze_awaits_disk(freeze)) {
+    if (!vxc_write_behind_awaits_disk(freeze)) {
         return false;
     }
     struct vxc_table_stats stats = waiting_rows(freeze);
@@ -293,20 +297,20 @@ bool vxc_freeze_is_congested(const struct vxc_freeze *freeze, uint64_t rows, uin
     stats.dirty_rows = (stats.dirty_rows + rows) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
     stats.dirty_bytes = (stats.dirty_bytes + bytes) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
     return (vxc_table_freezing(freeze->table) && fills_commit(freeze, &stats)) ||
-           vxc_freeze_admission_percent(freeze) <= 2 * (100 - VXC_COMMIT_CONGESTED_PERCENT);
+           vxc_write_behind_admission_percent(freeze) <= 2 * (100 - VXC_COMMIT_CONGESTED_PERCENT);
 }
 
-static void start_sync(struct vxc_freeze *freeze)
+static void start_sync(struct vxc_write_behind *freeze)
 {
     keep_base(freeze, SYNCING, &freeze->syncing, &freeze->committed);
     freeze->logged_at[SYNCING] = freeze->logged_at[COMMITTED];
     vxc_store_sync(freeze->store);
-    vxc_freeze_collect(freeze); /* a synchronous store is done already */
+    vxc_write_behind_collect(freeze); /* a synchronous store is done already */
 }
 
 /* Starts a sync when it covers enough log that the last one does not. It must not wait for a pause
  * between commits: there may be none, and a commit without space needs the log truncated. */
-static void maybe_sync(struct vxc_freeze *freeze)
+static void maybe_sync(struct vxc_write_behind *freeze)
 {
     const uint64_t covered = freeze->logged_at[COMMITTED] - freeze->logged_at[SYNCED];
 
@@ -317,31 +321,31 @@ static void maybe_sync(struct vxc_freeze *freeze)
 }
 
 /* When what is applied becomes due by age, if nothing more is applied. */
-static uint64_t due_ms(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+static uint64_t due_ms(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats)
 {
     const uint64_t loaded_ms =
-        vxc_min_u64(vxc_max_u64(changed_bytes(freeze, stats) * 1000 / VXC_FREEZE_BYTES_PER_S,
-                                VXC_FREEZE_LOADED_MS_MIN),
-                    VXC_FREEZE_LOADED_MS_MAX);
+        vxc_min_u64(vxc_max_u64(changed_bytes(freeze, stats) * 1000 / VXC_WRITE_BEHIND_BYTES_PER_S,
+                                VXC_WRITE_BEHIND_LOADED_MS_MIN),
+                    VXC_WRITE_BEHIND_LOADED_MS_MAX);
     const uint64_t most_ms =
-        stats->dirty_rows < VXC_FREEZE_MANY_ROWS ? VXC_FREEZE_TRICKLE_MS : loaded_ms;
+        stats->dirty_rows < VXC_WRITE_BEHIND_MANY_ROWS ? VXC_WRITE_BEHIND_TRICKLE_MS : loaded_ms;
 
     if (freeze->only_ticks) {
-        return freeze->applied_ms + VXC_FREEZE_TICKS_MS;
+        return freeze->applied_ms + VXC_WRITE_BEHIND_TICKS_MS;
     }
     return vxc_min_u64(freeze->newest_ms + freeze->idle_ms, freeze->applied_ms + most_ms);
 }
 
 /* Whether a light load continues and nothing waits for a commit. */
-static bool is_trickling(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats,
+static bool is_trickling(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats,
                          uint64_t now_ms)
 {
     return now_ms < freeze->newest_ms + freeze->idle_ms && freeze->wanted == 0 &&
-           stats->dirty_rows < VXC_FREEZE_MANY_ROWS && !is_large(freeze, stats) &&
+           stats->dirty_rows < VXC_WRITE_BEHIND_MANY_ROWS && !is_large(freeze, stats) &&
            vxc_table_frozen_batches(freeze->table) <= 1;
 }
 
-static void set_paced(struct vxc_freeze *freeze, bool paced)
+static void set_paced(struct vxc_write_behind *freeze, bool paced)
 {
     freeze->paced = paced;
     vxc_store_pace(freeze->store, paced);
@@ -349,7 +353,7 @@ static void set_paced(struct vxc_freeze *freeze, bool paced)
 
 /* A commit without space would be retried unchanged for ever, even when all its rows have been
  * deleted since. So it is merged with what was applied after it. */
-static void merge_failed_commit(struct vxc_freeze *freeze, uint64_t now_ms)
+static void merge_failed_commit(struct vxc_write_behind *freeze, uint64_t now_ms)
 {
     if (freeze->no_space && now_ms - freeze->merged_ms >= MERGE_MS &&
         (freeze->applied_ms != 0 || vxc_table_frozen_batches(freeze->table) > 1) &&
@@ -359,16 +363,16 @@ static void merge_failed_commit(struct vxc_freeze *freeze, uint64_t now_ms)
     }
 }
 
-uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
+uint64_t vxc_write_behind_turn(struct vxc_write_behind *freeze, uint64_t now_ms)
 {
     struct vxc_table_stats table;
 
     if (vxc_table_freezing(freeze->table) || freeze->syncing.index != 0) {
-        if (now_ms - freeze->looked_ms >= VXC_FREEZE_LOOK_MS) {
+        if (now_ms - freeze->looked_ms >= VXC_WRITE_BEHIND_LOOK_MS) {
             struct vxc_store_stats store;
 
             freeze->looked_ms = now_ms;
-            vxc_freeze_collect(freeze); /* a synchronous store tries again only when asked */
+            vxc_write_behind_collect(freeze); /* a synchronous store tries again only when asked */
             look_at_store(freeze, &store);
             merge_failed_commit(freeze, now_ms);
         }
@@ -381,7 +385,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
         }
     }
     if (vxc_table_freezing(freeze->table)) {
-        return VXC_FREEZE_LOOK_MS;
+        return VXC_WRITE_BEHIND_LOOK_MS;
     }
     if (freeze->applied_ms == 0 || vxc_fsm_is_paused(freeze->fsm)) {
         return UINT64_MAX;
@@ -392,26 +396,26 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
         freeze->paced_until_ms = now_ms + VXC_COMMIT_PACE_MS_MAX;
         start_commit(freeze);
         maybe_sync(freeze);
-        return VXC_FREEZE_LOOK_MS;
+        return VXC_WRITE_BEHIND_LOOK_MS;
     }
-    vxc_store_expect_large_commit(freeze->store, table.dirty_rows >= VXC_FREEZE_MANY_ROWS);
+    vxc_store_expect_large_commit(freeze->store, table.dirty_rows >= VXC_WRITE_BEHIND_MANY_ROWS);
     return due_ms(freeze, &table) - now_ms;
 }
 
 /* ---- waiting ---- */
 
 /* Waits until no commit runs; false when it lacks space or another process blocks it. */
-static bool await_commit(struct vxc_freeze *freeze)
+static bool await_commit(struct vxc_write_behind *freeze)
 {
     struct vxc_store_stats stats;
 
     set_paced(freeze, false);
-    vxc_freeze_collect(freeze);
+    vxc_write_behind_collect(freeze);
     while (vxc_table_freezing(freeze->table)) {
         struct pollfd ready = {.fd = vxc_store_fd(freeze->store), .events = POLLIN};
 
         (void)poll(&ready, 1, WAIT_STEP_MS); /* the loop looks at the state itself */
-        vxc_freeze_collect(freeze);
+        vxc_write_behind_collect(freeze);
         if (!vxc_table_freezing(freeze->table)) {
             break;
         }
@@ -423,7 +427,7 @@ static bool await_commit(struct vxc_freeze *freeze)
     return true;
 }
 
-bool vxc_freeze_settle(struct vxc_freeze *freeze)
+bool vxc_write_behind_settle(struct vxc_write_behind *freeze)
 {
     if (!await_commit(freeze)) {
         return false;
@@ -435,19 +439,19 @@ bool vxc_freeze_settle(struct vxc_freeze *freeze)
     return await_commit(freeze);
 }
 
-static void await_sync(struct vxc_freeze *freeze)
+static void await_sync(struct vxc_write_behind *freeze)
 {
     struct vxc_store_stats stats;
 
     vxc_store_wait(freeze->store); /* no commit runs: only the sync is waited for */
-    vxc_freeze_collect(freeze);
+    vxc_write_behind_collect(freeze);
     look_at_store(freeze, &stats);
     vxc_check(freeze->syncing.index == 0);
 }
 
-bool vxc_freeze_sync(struct vxc_freeze *freeze)
+bool vxc_write_behind_sync(struct vxc_write_behind *freeze)
 {
-    if (!vxc_freeze_settle(freeze)) {
+    if (!vxc_write_behind_settle(freeze)) {
         return false;
     }
     await_sync(freeze); /* one may be under way, for an older state */
@@ -458,7 +462,7 @@ bool vxc_freeze_sync(struct vxc_freeze *freeze)
     return true;
 }
 
-void vxc_freeze_each(struct vxc_freeze *freeze)
+void vxc_write_behind_each(struct vxc_write_behind *freeze)
 {
     uint64_t waited_ms = 0;
 
@@ -476,19 +480,19 @@ void vxc_freeze_each(struct vxc_freeze *freeze)
 
 /* ---- inspection ---- */
 
-uint64_t vxc_freeze_rows_index(const struct vxc_freeze *freeze)
+uint64_t vxc_write_behind_rows_index(const struct vxc_write_behind *freeze)
 {
     return freeze->only_ticks && !vxc_table_freezing(freeze->table)
                ? vxc_fsm_applied_index(freeze->fsm)
                : freeze->committed.index;
 }
 
-bool vxc_freeze_awaits_disk(const struct vxc_freeze *freeze)
+bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *freeze)
 {
     return (vxc_table_freezing(freeze->table) || freeze->syncing.index != 0) && !freeze->no_space;
 }
 
-uint64_t vxc_freeze_unsynced_log_bytes(const struct vxc_freeze *freeze)
+uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *freeze)
 {
     return freeze->logged_bytes - freeze->logged_at[SYNCED];
 }
@@ -505,9 +509,9 @@ static int percent_of(uint64_t used, uint64_t max)
     return (int)((max - used) * 100 / (max / 2));
 }
 
-int vxc_freeze_admission_percent(const struct vxc_freeze *freeze)
+int vxc_write_behind_admission_percent(const struct vxc_write_behind *freeze)
 {
-    const int by_log = percent_of(vxc_freeze_unsynced_log_bytes(freeze), freeze->budget->log);
+    const int by_log = percent_of(vxc_write_behind_unsynced_log_bytes(freeze), freeze->budget->log);
     struct vxc_table_stats stats;
     uint64_t used;
     int by_rows;
@@ -522,7 +526,7 @@ int vxc_freeze_admission_percent(const struct vxc_freeze *freeze)
     return by_rows < by_log ? by_rows : by_log;
 }
 
-bool vxc_freeze_is_full(const struct vxc_freeze *freeze)
+bool vxc_write_behind_is_full(const struct vxc_write_behind *freeze)
 {
-    return vxc_freeze_admission_percent(freeze) == 0;
+    return vxc_write_behind_admission_percent(freeze) == 0;
 }

@@ -580,7 +580,7 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
 {
     struct raft *raft = &engine->raft;
 
-    vxc_engine_look_after_heir(engine, now_ms);
+    vxc_engine_check_transferee(engine, now_ms);
     vxc_engine_keep_standbys_pipelined(engine, now_ms);
     if (waits_for_disk(engine)) {
         engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
@@ -651,7 +651,7 @@ int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
     return 0;
 }
 
-void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms)
+void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms)
 {
     const uint64_t id = engine->heir_id;
 
@@ -667,7 +667,7 @@ void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms)
     }
 }
 
-uint64_t vxc_engine_heir(const struct vxc_engine *engine)
+uint64_t vxc_engine_transferee(const struct vxc_engine *engine)
 {
     if (engine->raft.state != RAFT_LEADER) {
         return 0;

@@ -51,7 +51,7 @@ enum vxc_engine_message_type {
     VXC_ENGINE_APPEND_RESULT = 2,
     VXC_ENGINE_VOTE = 3,
     VXC_ENGINE_VOTE_RESULT = 4,
-    VXC_ENGINE_IMAGE = 5,
+    VXC_ENGINE_SNAPSHOT = 5,
     VXC_ENGINE_TIMEOUT_NOW = 6,
 };
 
@@ -183,7 +183,7 @@ void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_
 int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id);
 
 /* The target of the transfer in progress; 0 = none. */
-uint64_t vxc_engine_heir(const struct vxc_engine *engine);
+uint64_t vxc_engine_transferee(const struct vxc_engine *engine);
 
 /* True when the heir has been told to take over. */
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine);

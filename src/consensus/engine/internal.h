@@ -38,7 +38,7 @@ _Static_assert((int)VXC_ENGINE_APPEND == (int)RAFT_APPEND_ENTRIES, "message type
 _Static_assert((int)VXC_ENGINE_APPEND_RESULT == (int)RAFT_APPEND_ENTRIES_RESULT, "…");
 _Static_assert((int)VXC_ENGINE_VOTE == (int)RAFT_REQUEST_VOTE, "…");
 _Static_assert((int)VXC_ENGINE_VOTE_RESULT == (int)RAFT_REQUEST_VOTE_RESULT, "…");
-_Static_assert((int)VXC_ENGINE_IMAGE == (int)RAFT_INSTALL_SNAPSHOT, "…");
+_Static_assert((int)VXC_ENGINE_SNAPSHOT == (int)RAFT_INSTALL_SNAPSHOT, "…");
 _Static_assert((int)VXC_ENGINE_TIMEOUT_NOW == (int)RAFT_TIMEOUT_NOW, "…");
 _Static_assert((int)VXC_ENGINE_FOLLOWER == (int)RAFT_FOLLOWER, "and roles");
 _Static_assert((int)VXC_ENGINE_CANDIDATE == (int)RAFT_CANDIDATE, "…");
@@ -91,7 +91,7 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
 
 /* Hands over when the heir has all of the log, or gives that up (G7). Part of every event that may
  * tell. */
-void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms);
+void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms);
 
 /* After the start event: adds the entries from start->retained_index on (trail.c). */
 void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start);

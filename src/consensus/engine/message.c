@@ -245,7 +245,7 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     out.append_entries_result.features = FEATURE_CAPACITY;
     out.append_entries_result.capacity = CAPACITY;
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
-    vxc_engine_look_after_heir(engine, now_ms); /* G7 */
+    vxc_engine_check_transferee(engine, now_ms); /* G7 */
 }
 
 /* G12: the engine steps back through a follower's conflicting entries one per round trip, which
@@ -445,7 +445,7 @@ static void receive_timeout_now(struct vxc_engine *engine, uint64_t now_ms,
 int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
                        const struct vxc_engine_message *message)
 {
-    bool from_leader = message->type == VXC_ENGINE_APPEND || message->type == VXC_ENGINE_IMAGE;
+    bool from_leader = message->type == VXC_ENGINE_APPEND || message->type == VXC_ENGINE_SNAPSHOT;
 
     /* Two leaders of one term cannot be, so nobody may tell us that there are. */
     if (message->peer == 0 || message->peer == engine->options.node_id ||
@@ -470,7 +470,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
     case VXC_ENGINE_VOTE_RESULT:
         receive_vote_result(engine, now_ms, message);
         return 0;
-    case VXC_ENGINE_IMAGE:
+    case VXC_ENGINE_SNAPSHOT:
         return receive_image(engine, now_ms, message);
     case VXC_ENGINE_TIMEOUT_NOW:
         receive_timeout_now(engine, now_ms, message);

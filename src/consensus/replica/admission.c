@@ -138,7 +138,7 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     return now_ms >= replica->admission.reclaim.paused_until_ms &&
-           (vxc_freeze_rows_index(&replica->freeze) < last_accepted_index(replica) ||
+           (vxc_write_behind_rows_index(&replica->freeze) < last_accepted_index(replica) ||
             has_recently_shrunk(replica, now_ms));
 }
 
@@ -153,7 +153,7 @@ static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
     }
     if (!replica->ready || !is_reclaim_pending(replica)) {
         wait->index = 0;
-    } else if (vxc_freeze_rows_index(&replica->freeze) < wait->index ||
+    } else if (vxc_write_behind_rows_index(&replica->freeze) < wait->index ||
                (replica->space.shrinking && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
         wait->deadline_ms = now_ms + RECLAIM_MS;
     } else if (now_ms >= wait->deadline_ms || !has_recently_shrunk(replica, now_ms)) {
@@ -190,7 +190,7 @@ static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
 
     facts.disk = vxc_replica_scarce_disk(replica, &facts.backlog);
     facts.commit_failed = replica->freeze.no_space;
-    facts.backlog_full = vxc_freeze_is_full(&replica->freeze);
+    facts.backlog_full = vxc_write_behind_is_full(&replica->freeze);
     facts.quorum = a->quorum;
     if (facts.disk != NULL || facts.quorum != VXC_SHORTAGE_NONE) {
         facts.reclaim_pending = is_reclaim_pending(replica);
@@ -345,7 +345,7 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     limit_reclaim_wait(replica, now_ms);
     if ((a->stalls &
          ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH | 1u << VXC_WAIT_WRITE_QUEUE)) != 0) {
-        vxc_freeze_want(&replica->freeze, replica->applied_index);
+        vxc_write_behind_want(&replica->freeze, replica->applied_index);
     }
     a->previous_stalls = a->stalls;
     a->stalls = 0;

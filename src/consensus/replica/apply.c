@@ -38,7 +38,7 @@ static void commit_each(void *data, uint32_t done)
     struct vxc_replica *replica = data;
 
     (void)done; /* the state machine knows where it stands */
-    vxc_freeze_each(&replica->freeze);
+    vxc_write_behind_each(&replica->freeze);
 }
 
 /* Notes that the next entry is applied completely. */
@@ -119,7 +119,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
         if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {
             vxc_fatal("Raft log entry %" PRIu64 " is not a valid configuration", entry.index);
         }
-        vxc_freeze_configure(&replica->freeze, entry.index, entry.payload);
+        vxc_write_behind_configure(&replica->freeze, entry.index, entry.payload);
         vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry.index,
                               entry.payload);
         vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
@@ -137,8 +137,8 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
 /* Between entries: starts the commit that is due by size. True while that has to wait. */
 static bool is_held_by_commit(struct vxc_replica *replica)
 {
-    vxc_freeze_by_size(&replica->freeze);
-    if (!vxc_freeze_holds_apply(&replica->freeze)) {
+    vxc_write_behind_by_size(&replica->freeze);
+    if (!vxc_write_behind_holds_apply(&replica->freeze)) {
         return false;
     }
     vxc_store_hurry(replica->options.store);
@@ -168,7 +168,7 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
  * Other members would count on the entry. */
 static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
 {
-    vxc_freeze_ticked(&replica->freeze, time_ms);
+    vxc_write_behind_ticked(&replica->freeze, time_ms);
     if (replica->committed.count == 1) {
         vxc_log_omit_marker(replica->options.log, replica->applied_index);
     }
@@ -182,15 +182,15 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     }
     count_applied(replica);
     if (replica->changed_index == replica->applied_index) {
-        vxc_freeze_applied(&replica->freeze, time_ms);
+        vxc_write_behind_applied(&replica->freeze, time_ms);
     } else {
         note_tick(replica, time_ms);
     }
     if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
-        vxc_freeze_checkpoint(&replica->freeze);
+        vxc_write_behind_checkpoint(&replica->freeze);
     }
     if (replica->options.apply_each) {
-        vxc_freeze_each(&replica->freeze);
+        vxc_write_behind_each(&replica->freeze);
         return true;
     }
     return !is_held_by_commit(replica);
@@ -270,7 +270,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
 /* Voters that said this digest of the checkpoint that we have; we are one of them or not. */
 static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
 {
-    const struct vxc_freeze *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->freeze;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < replica->committed.count; i++) {
@@ -291,7 +291,7 @@ static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
 
 static void on_difference(struct vxc_replica *replica, const struct vxc_replica_peer *peer)
 {
-    const struct vxc_freeze *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->freeze;
 
     vxc_logger_event(replica->options.logger, VXC_LOGGED_DIVERGENCE,
                      "index=%" PRIu64 " digest=%016" PRIx64 " member=%" PRIu64
@@ -306,7 +306,7 @@ static void on_difference(struct vxc_replica *replica, const struct vxc_replica_
 
 void vxc_replica_compare_digests(struct vxc_replica *replica)
 {
-    const struct vxc_freeze *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->freeze;
     struct vxc_peer_message message = {
         .type = VXC_PEER_DIGEST,
         .digest = {.index = freeze->checkpoint_index, .digest = freeze->checkpoint_digest},

@@ -83,7 +83,7 @@ static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_disk_watch *watch = &replica->state_watch;
     struct vxc_disk_view view = {.now_ms = time_ms,
-                                 .is_waiting = vxc_freeze_awaits_disk(&replica->freeze)};
+                                 .is_waiting = vxc_write_behind_awaits_disk(&replica->freeze)};
 
     if (view.is_waiting) {
         view.durable_index = vxc_store_progress(replica->options.store);
@@ -147,7 +147,7 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
     if (message->engine.term <= term) {
         return false;
     }
-    if (message->engine.type == VXC_ENGINE_APPEND || message->engine.type == VXC_ENGINE_IMAGE) {
+    if (message->engine.type == VXC_ENGINE_APPEND || message->engine.type == VXC_ENGINE_SNAPSHOT) {
         replica->later_leader = message->peer; /* its term is stored when that is possible */
     }
     if (replica->role == VXC_ENGINE_LEADER) {

@@ -56,7 +56,7 @@ uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica)
 static void measure(struct vxc_replica *replica, uint64_t step_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
-    const struct vxc_freeze *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->freeze;
     const uint64_t durable = vxc_log_durable_index(replica->options.log);
     const uint64_t committed = vxc_engine_commit_index(replica->engine);
     /* A paced commit is slow on purpose. */
@@ -119,7 +119,7 @@ static bool has_slow_state(const struct vxc_replica *replica)
 {
     return replica->state_watch.hangs ||
            (vxc_replica_commit_ms(replica) >= vxc_replica_slow_ms(replica) &&
-            (vxc_freeze_is_congested(&replica->freeze, 0, 0) ||
+            (vxc_write_behind_is_congested(&replica->freeze, 0, 0) ||
              VXC_PLANTED(fitness_counts_harmless_commit)));
 }
 
@@ -159,7 +159,7 @@ static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
     if (has_slow_state(replica)) {
         return VXC_IMPAIRED_STATE;
     }
-    if (vxc_replica_awaits_image(replica) ||
+    if (vxc_replica_awaits_snapshot(replica) ||
         vxc_delay_current_ms(&replica->fitness.apply) >= vxc_replica_slow_ms(replica)) {
         return VXC_IMPAIRED_APPLY;
     }

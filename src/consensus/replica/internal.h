@@ -305,7 +305,7 @@ struct vxc_replica {
     struct vxc_vote vote; /* as stored */
     struct vxc_engine *engine;
     struct vxc_proposals proposals;
-    struct vxc_freeze freeze;
+    struct vxc_write_behind freeze;
     struct vxc_replica_time time;
     struct vxc_replica_reclaim reclaim;
     bool stopping;
@@ -769,7 +769,7 @@ void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_mes
 /* NULL when nothing is known of it. */
 struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uint64_t id);
 /* Tells the owner which images are wanted. */
-void vxc_replica_tell_images(struct vxc_replica *replica);
+void vxc_replica_tell_snapshots(struct vxc_replica *replica);
 void vxc_replica_free_peers(struct vxc_replica *replica);
 
 #endif

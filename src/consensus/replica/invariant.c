@@ -13,7 +13,7 @@
 
 static void check_write_behind(const struct vxc_replica *replica)
 {
-    const struct vxc_freeze *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->freeze;
     const uint64_t first_index = vxc_log_first_index(replica->options.log);
 
     /* After a power cut, the log must still have every entry that the state lacks. */

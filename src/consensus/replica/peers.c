@@ -116,7 +116,7 @@ void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t id, int lack)
                      (struct vxc_peer_message){.type = VXC_PEER_LACK, .lack = {.code = lack}});
 }
 
-void vxc_replica_lack_image(struct vxc_replica *replica, int lack)
+void vxc_replica_lack_snapshot(struct vxc_replica *replica, int lack)
 {
     replica->image_lack = lack;
     replica->image_lack_ms = 0;
@@ -175,7 +175,7 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
     if (replica->restart_engine) {
         return; /* it may tell of what is not stored */
     }
-    if (message->type == VXC_ENGINE_IMAGE) {
+    if (message->type == VXC_ENGINE_SNAPSHOT) {
         struct vxc_replica_peer *peer = need_peer(replica, message->peer);
         if (peer != NULL) {
             peer->image_wanted = true; /* the owner is told when the engine's step is over */
@@ -213,7 +213,7 @@ static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may
         vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sites_sole_voter_not_flushed)) {
         return false;
     }
-    return may_block || vxc_log_prefetch(replica->options.log, index);
+    return may_block || vxc_log_background_read(replica->options.log, index);
 }
 
 /* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
@@ -617,7 +617,7 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
 
 /* ---- images ---- */
 
-void vxc_replica_tell_images(struct vxc_replica *replica)
+void vxc_replica_tell_snapshots(struct vxc_replica *replica)
 {
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         struct vxc_replica_peer *peer = replica->peers[i];
@@ -636,8 +636,8 @@ uint64_t vxc_replica_base_index(const struct vxc_replica *replica)
     return vxc_log_base(replica->options.log)->index;
 }
 
-void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
-                             const struct vxc_log_base *image)
+void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t id,
+                                const struct vxc_log_base *image)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
     struct vxc_peer_message message = {.type = VXC_PEER_ENGINE};
@@ -651,7 +651,7 @@ void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
     vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
                                       image->configuration.size) == 0,
                     "a Raft configuration");
-    message.engine.type = VXC_ENGINE_IMAGE;
+    message.engine.type = VXC_ENGINE_SNAPSHOT;
     message.engine.peer = id;
     message.engine.term = replica->term;
     message.engine.image = *image;

@@ -33,8 +33,8 @@ static bool is_congested(const struct vxc_replica *replica)
 {
     const struct vxc_proposals *p = &replica->proposals;
 
-    return vxc_freeze_is_congested(&replica->freeze, p->submitted_ops + p->open_ops,
-                                   vxc_proposals_bytes(p)) &&
+    return vxc_write_behind_is_congested(&replica->freeze, p->submitted_ops + p->open_ops,
+                                         vxc_proposals_bytes(p)) &&
            !VXC_PLANTED(commit_stops_light_writers);
 }
 
@@ -67,7 +67,7 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
 
 void vxc_replica_await_queue(struct vxc_replica *replica)
 {
-    vxc_replica_record_wait(replica, vxc_freeze_is_congested(&replica->freeze, 0, 0)
+    vxc_replica_record_wait(replica, vxc_write_behind_is_congested(&replica->freeze, 0, 0)
                                          ? VXC_WAIT_COMMIT_BACKLOG
                                          : VXC_WAIT_WRITE_QUEUE);
 }

@@ -56,7 +56,7 @@ static uint64_t window_rows(const struct vxc_replica *replica)
     uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
 
     while (rows > VXC_EXPIRY_ROWS_PER_ENTRY &&
-           vxc_freeze_deletes_fill_commit(&replica->freeze, 2 * (2 * rows))) {
+           vxc_write_behind_deletes_fill_commit(&replica->freeze, 2 * (2 * rows))) {
         rows -= rows / 8;
     }
     return rows;

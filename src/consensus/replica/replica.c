@@ -25,7 +25,7 @@ _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *d
     if (err->code == VXC_EIO || err->code == VXC_ENOSPC) {
         vxc_fatal("%s: %s", doing, err->text);
     }
-    vxc_fatal_damage("%s: %s", doing, err->text);
+    vxc_fatal_corruption("%s: %s", doing, err->text);
 }
 
 /* ---- what the engine wants done ---- */
@@ -225,7 +225,7 @@ static void flush_log(struct vxc_replica *replica)
     replica->flushed[replica->flushes % VXC_LOG_INFLIGHT_MAX] = vxc_log_last_index(log);
     replica->flushes++;
     replica->unflushed_bytes = 0;
-    vxc_freeze_logged(&replica->freeze, bytes - bytes % VXC_LOG_BLOCK_SIZE);
+    vxc_write_behind_logged(&replica->freeze, bytes - bytes % VXC_LOG_BLOCK_SIZE);
     if (vxc_log_flush(log) == VXC_ENOSPC) {
         /* What is in the log's memory stays there and is written when there is room. */
         vxc_replica_back_off(replica, VXC_ENOSPC);
@@ -397,9 +397,9 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
     flush_log(replica);
     if (!replica->options.apply_each) {
-        wait_ms = vxc_min_u64(wait_ms, vxc_freeze_turn(&replica->freeze, time_ms));
+        wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->freeze, time_ms));
     } else {
-        (void)vxc_freeze_turn(&replica->freeze, time_ms); /* only its syncs */
+        (void)vxc_write_behind_turn(&replica->freeze, time_ms); /* only its syncs */
     }
     vxc_replica_measure_queue(replica, time_ms);
     vxc_replica_assess(replica, time_ms);
@@ -408,7 +408,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_measure_lag(replica, time_ms));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate(replica));
     vxc_replica_compare_digests(replica);
-    vxc_replica_tell_images(replica);
+    vxc_replica_tell_snapshots(replica);
     vxc_replica_find_remote(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_batch_wait_ms(replica, time_ms));
     trim(replica, time_ms);
@@ -435,7 +435,7 @@ void vxc_replica_on_log(struct vxc_replica *replica)
 
 void vxc_replica_on_store(struct vxc_replica *replica)
 {
-    vxc_freeze_collect(&replica->freeze);
+    vxc_write_behind_collect(&replica->freeze);
 }
 
 /* ---- birth and death ---- */
@@ -446,7 +446,7 @@ static void free_replica(struct vxc_replica *replica)
     vxc_buffer_free(&replica->outgoing);
     vxc_buffer_free(&replica->install_configuration);
     vxc_engine_free(replica->engine);
-    vxc_freeze_deinit(&replica->freeze);
+    vxc_write_behind_deinit(&replica->freeze);
     vxc_proposals_deinit(&replica->proposals);
     vxc_free(replica);
 }
@@ -510,9 +510,9 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     vxc_read_index_init(&started->reads);
     rv = vxc_proposals_init(&started->proposals);
     if (rv == 0) {
-        rv = vxc_freeze_init(&started->freeze, options->table, options->store, options->fsm,
-                             started->options.budget, options->freeze_idle_ms,
-                             options->sync_log_bytes);
+        rv = vxc_write_behind_init(&started->freeze, options->table, options->store, options->fsm,
+                                   started->options.budget, options->freeze_idle_ms,
+                                   options->sync_log_bytes);
     }
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "replica: %s", vxc_strerror(rv));
@@ -532,7 +532,7 @@ uint64_t vxc_replica_ask_commit(struct vxc_replica *replica)
 {
     const uint64_t index = vxc_replica_begun_index(replica);
 
-    vxc_freeze_want(&replica->freeze, index);
+    vxc_write_behind_want(&replica->freeze, index);
     return index;
 }
 
@@ -547,7 +547,8 @@ int vxc_replica_asked_commit(const struct vxc_replica *replica, uint64_t index)
 void vxc_replica_settle(struct vxc_replica *replica)
 {
     vxc_replica_finish_entry(replica);
-    (void)vxc_freeze_settle(&replica->freeze); /* without space the rows stay in log and memory */
+    (void)vxc_write_behind_settle(
+        &replica->freeze); /* without space the rows stay in log and memory */
 }
 
 void vxc_replica_stop(struct vxc_replica *replica)
@@ -565,7 +566,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
     (void)finish_compaction(replica, vxc_replica_now_ms(replica)); /* it waits */
-    if (vxc_freeze_sync(&replica->freeze)) {
+    if (vxc_write_behind_sync(&replica->freeze)) {
         vxc_replica_find_remote(replica, vxc_replica_now_ms(replica));
         trim(replica, vxc_replica_now_ms(replica));
     }
@@ -582,7 +583,7 @@ bool vxc_replica_is_primary(const struct vxc_replica *replica)
     return vxc_engine_role(replica->engine) == VXC_ENGINE_LEADER;
 }
 
-bool vxc_replica_awaits_image(const struct vxc_replica *replica)
+bool vxc_replica_awaits_snapshot(const struct vxc_replica *replica)
 {
     return replica->diverged ||
            (vxc_engine_installing(replica->engine) && !replica->restart_engine);
@@ -595,7 +596,7 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica)
 
 bool vxc_replica_is_committing(const struct vxc_replica *replica)
 {
-    return vxc_freeze_awaits_disk(&replica->freeze);
+    return vxc_write_behind_awaits_disk(&replica->freeze);
 }
 
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
@@ -607,7 +608,7 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica)
         VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_TARGET) {
         return 0;
     }
-    return vxc_freeze_admission_percent(&replica->freeze);
+    return vxc_write_behind_admission_percent(&replica->freeze);
 }
 
 static const char *role_name(const struct vxc_replica *replica)
@@ -638,12 +639,12 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .applied_index = replica->applied_index,
         .last_index = vxc_log_last_index(options->log),
         .durable_index = vxc_log_durable_index(options->log),
-        .lmdb_applied_index = vxc_freeze_rows_index(&replica->freeze),
+        .lmdb_applied_index = vxc_write_behind_rows_index(&replica->freeze),
         .synced_index = store.synced_index,
-        .unsynced_log_bytes = vxc_freeze_unsynced_log_bytes(&replica->freeze),
+        .unsynced_log_bytes = vxc_write_behind_unsynced_log_bytes(&replica->freeze),
         .log_first_index = vxc_log_first_index(options->log),
         .state_digest = vxc_store_digest(options->store),
-        .digest_index = vxc_freeze_rows_index(&replica->freeze),
+        .digest_index = vxc_write_behind_rows_index(&replica->freeze),
         .checkpoint_index = replica->freeze.checkpoint_index,
         .checkpoint_digest = replica->freeze.checkpoint_digest,
         .uncommitted_bytes = vxc_proposals_bytes(&replica->proposals),

@@ -119,7 +119,7 @@ struct vxc_replica_options {
      * that vxc_fsm_can_read() held back must look at the state now. */
     void (*on_reads)(void *data, uint64_t round, int code);
     /* `peer` needs what the log no longer holds: the owner makes an image at or above
-     * vxc_replica_base_index() and gives it to vxc_replica_offer_image(). May come again while that
+     * vxc_replica_base_index() and gives it to vxc_replica_offer_snapshot(). May come again while that
      * is under way. NULL: nobody is helped so. */
     void (*on_image_wanted)(void *data, uint64_t peer);
     /* `peer`, the primary, has an image for us that ends at `base`. From now on nothing is applied;
@@ -208,17 +208,17 @@ void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t peer);
 
 /* False once the image of on_install must not be installed any more. The engine was restarted, as
  * after a vote that found no disk space, and may have caught up by the log since. */
-bool vxc_replica_awaits_image(const struct vxc_replica *replica);
+bool vxc_replica_awaits_snapshot(const struct vxc_replica *replica);
 
 /* The image that this node was sent for finds no room (VXC_ENOSPC, VXC_ENOMEM): the primary counts
  * the node among those that can take no entry. 0: there is room again. */
-void vxc_replica_lack_image(struct vxc_replica *replica, int lack);
+void vxc_replica_lack_snapshot(struct vxc_replica *replica, int lack);
 
 /* The log may lack entries below this index: an image for a peer must end here or higher. */
 uint64_t vxc_replica_base_index(const struct vxc_replica *replica);
 /* An image is there for `peer`: it is announced, if we are still primary and it is still of use. */
-void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t peer,
-                             const struct vxc_log_base *image);
+void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t peer,
+                                const struct vxc_log_base *image);
 /* The log keeps all entries behind `index`, and its base stays at or below it, until it is held
  * anew or released (UINT64_MAX), or until writes need its disk space. */
 void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index);

@@ -281,7 +281,7 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
     }
     replica->freeze.syncs_always = s->trims_early;
     if (s->trims_early) {
-        vxc_freeze_want(&replica->freeze, replica->applied_index);
+        vxc_write_behind_want(&replica->freeze, replica->applied_index);
     }
     return s->tight ? VXC_PEER_LACK_MS / 4 : UINT64_MAX;
 }
@@ -380,6 +380,6 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
         vxc_replica_record_refusal(replica, message->append.entries[count].payload.size);
         vxc_replica_tell_lack(replica, message->peer, VXC_ENOSPC);
     }
-    vxc_freeze_want(&replica->freeze, replica->applied_index);
+    vxc_write_behind_want(&replica->freeze, replica->applied_index);
     message->append.count = count;
 }

@@ -381,7 +381,7 @@ static struct vxc_event_record *load_record(struct vxc_fsm *fsm, uint64_t namesp
     event_key(&key, namespace_id, place);
     if (vxc_table_get(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), &body) != 0 ||
         event_decode(body, &event) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_EVENTS, "missing or malformed retained event");
+        vxc_fsm_corrupt(fsm, VXC_DB_EVENTS, "missing or malformed retained event");
         return NULL;
     }
     event.index = place->index;

@@ -41,7 +41,7 @@ void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint6
 uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64_t namespace_id);
 
 /* A new reference to the first event at or after `from`; NULL when there is none, or when its row
- * is corrupt (vxc_fsm_damaged). */
+ * is corrupt (vxc_fsm_corrupt). */
 struct vxc_event_record *vxc_event_rows_find(struct vxc_fsm *fsm, const struct vxc_event_rows *rows,
                                              uint64_t namespace_id, struct vxc_event_place from);
 

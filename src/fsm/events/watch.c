@@ -387,8 +387,8 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
     vxc_usage_move(fsm, namespace_id, -vxc_usage_cost(resident_bytes(watch->topic)));
     detach(fsm, watch);
-    if (was_state && !vxc_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
-        !vxc_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_id, no_name)) {
+    if (was_state && !vxc_is_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
+        !vxc_is_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_id, no_name)) {
         vxc_event_rows_drop(fsm, &set->rows, namespace_id);
     }
 }

@@ -4,8 +4,8 @@
  * what a session is told about itself stand in memory (ring.h). */
 #include "fsm/events/watch_internal.h"
 
-bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                 struct vxc_slice name)
+bool vxc_is_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                    struct vxc_slice name)
 {
     return vxc_topic_find(&fsm->watches->topics, kind, namespace_id, name) != NULL;
 }

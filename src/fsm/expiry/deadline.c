@@ -66,7 +66,7 @@ bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline)
 bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_deadline *deadline)
 {
     if (!vxc_deadline_decode(key, deadline)) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid row id");
+        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "invalid row id");
         return false;
     }
     return true;
@@ -215,7 +215,7 @@ bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
     if (found) {
         vxc_row_key_set(waiter, key);
         if (vxc_waiter_decode(key, body, &decoded) != 0) {
-            vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed waiter");
+            vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed waiter");
         }
     }
     vxc_table_scan_close(scan);

@@ -394,7 +394,7 @@ void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size
     }
     map = find(expired, map_key_of(&deadline));
     if (map == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
+        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
         return;
     }
     remove_from_run(expired, map, deadline.due_ms, size);

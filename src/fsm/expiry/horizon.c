@@ -72,7 +72,7 @@ static bool load_position(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_
     struct vxc_deadline deadline;
 
     if (key.size > sizeof position->data || !vxc_deadline_decode(key, &deadline)) {
-        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
+        vxc_fsm_corrupt(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
         return false;
     }
     vxc_row_key_set(position, key);

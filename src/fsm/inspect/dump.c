@@ -61,7 +61,7 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
         vxc_fatal("out of memory while formatting a dump");
     }
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        vxc_fsm_damaged(dump->fsm, db, "malformed row");
+        vxc_fsm_corrupt(dump->fsm, db, "malformed row");
         return false;
     }
     if (dump->address.size != 0) {

@@ -59,7 +59,7 @@ static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struc
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != VALUE_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_COUNTERS, "malformed counter");
+        vxc_fsm_corrupt(fsm, VXC_DB_COUNTERS, "malformed counter");
         return true;
     }
     if (place->key.hashed && !vxc_slice_equal(element.key, command->name)) {
@@ -104,7 +104,7 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
 static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct vxc_command *command,
                    uint64_t value)
 {
-    if (vxc_watched(fsm, VXC_WATCH_COUNTER, command->namespace_id, command->name)) {
+    if (vxc_is_watched(fsm, VXC_WATCH_COUNTER, command->namespace_id, command->name)) {
         struct vxc_event event = {
             .type = type,
             .kind = VXC_WATCH_COUNTER,

@@ -91,7 +91,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->key), VXC_ROW_ELEMENT_KEY_MIN, body,
                            &place->old) != 0) {
-        vxc_fsm_damaged(fsm, db, "malformed element");
+        vxc_fsm_corrupt(fsm, db, "malformed element");
         return true;
     }
     if (place->key.hashed && !vxc_slice_equal(place->old.key, command->key)) {
@@ -167,7 +167,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_element element;
         if (vxc_element_decode(key, prefix.size, body, &element) != 0) {
-            vxc_fsm_damaged(fsm, db, "malformed element");
+            vxc_fsm_corrupt(fsm, db, "malformed element");
             break;
         }
         if (vxc_element_is_expired(fsm, key, &element)) {

@@ -218,7 +218,7 @@ void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
         }
         vxc_buffer_clear(&work);
         if (!source->read(fsm, key, body, &work, &row)) {
-            vxc_fsm_damaged(fsm, source->db, source->damaged);
+            vxc_fsm_corrupt(fsm, source->db, source->damaged);
             break;
         }
         more = !add_row(&page, tail, &row);

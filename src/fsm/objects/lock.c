@@ -142,7 +142,7 @@ static void notify_watchers(struct vxc_fsm *fsm, const struct vxc_lock *lock,
 {
     struct vxc_event event = {.type = type, .kind = VXC_WATCH_LOCK};
 
-    if (vxc_watched(fsm, VXC_WATCH_LOCK, lock->namespace_id, lock->name)) {
+    if (vxc_is_watched(fsm, VXC_WATCH_LOCK, lock->namespace_id, lock->name)) {
         event.name = lock->name;
         event.number = (int64_t)lock->holder;
         event.token = lock->token;
@@ -629,12 +629,12 @@ void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
     struct vxc_lock lock;
 
     if (!read_waiter(fsm, row_key, &waiter) || waiter.due_ms != due_ms) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
         return;
     }
     lock.key = waiter.lock_key;
     if (!vxc_lock_load_row(fsm, &lock)) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "waiter for a missing lock");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "waiter for a missing lock");
         return;
     }
     waiter_leave(fsm, &lock, &waiter, true);
@@ -650,7 +650,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
     vxc_row_key_begin(&lock.key);
     vxc_row_key_set(&lock.key, key);
     if (!vxc_lock_load_row(fsm, &lock) || lock.holder != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a session lists a lock that it does not hold");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "a session lists a lock that it does not hold");
         return;
     }
     release(fsm, &lock);
@@ -669,7 +669,7 @@ void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slic
         return; /* left the queue when a lock before it was granted: grant_next() */
     }
     if (vxc_waiter_decode(key, body, &waiter) != 0 || waiter.ref.session != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         return;
     }
     lock.key = waiter.lock_key;

@@ -169,7 +169,7 @@ static bool visit(struct vxc_page *page, const struct vxc_command *query, struct
     struct vxc_lock lock;
 
     if (key.size < 1 + 8 || vxc_lock_decode(body, &lock) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
         return true;
     }
     lock.namespace_id = vxc_load_be64(key.data + 1);
@@ -231,7 +231,7 @@ static bool next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *wait
     bool found = vxc_table_scan_next(scan, &key, &body);
 
     if (found && vxc_waiter_decode(key, body, waiter) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         found = false;
     }
     vxc_table_scan_close(scan);

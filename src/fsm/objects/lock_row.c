@@ -156,7 +156,7 @@ bool vxc_lock_load_row(struct vxc_fsm *fsm, struct vxc_lock *lock)
         return false;
     }
     if (vxc_lock_decode(body, lock) != 0 || lock->key.size < 1 + 8) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
         return false;
     }
     lock->namespace_id = vxc_load_be64(lock->key.data + 1);
@@ -175,7 +175,7 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
         return false;
     }
     if (vxc_lock_decode(body, lock) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
         lock->id = UINT64_MAX; /* nothing more is done with it */
         return false;
     }
@@ -226,7 +226,7 @@ bool vxc_waiter_load(struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_re
         return false;
     }
     if (vxc_waiter_decode(vxc_row_key_slice(&key), body, waiter) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         return false;
     }
     return true;
@@ -236,7 +236,7 @@ bool vxc_waiter_load_linked(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                             struct vxc_waiter_ref ref, struct vxc_waiter *waiter)
 {
     if (!vxc_waiter_load(fsm, lock->id, ref, waiter)) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "missing lock waiter");
+        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "missing lock waiter");
         return false;
     }
     return true;

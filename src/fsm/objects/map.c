@@ -42,7 +42,7 @@ static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct v
 {
     const struct vxc_slice none = {NULL, 0};
 
-    if (vxc_watched(fsm, VXC_WATCH_MAP, command->namespace_id, command->name)) {
+    if (vxc_is_watched(fsm, VXC_WATCH_MAP, command->namespace_id, command->name)) {
         struct vxc_event event = {
             .type = type,
             .kind = VXC_WATCH_MAP,
@@ -271,7 +271,7 @@ static bool read_entry(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc
 
     if (vxc_table_get(fsm->table, VXC_DB_MAPS, row_key, &body) != 0 ||
         vxc_element_decode(row_key, VXC_ROW_ELEMENT_KEY_MIN, body, entry) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline without a map entry");
+        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "deadline without a map entry");
         return false;
     }
     return true;
@@ -320,7 +320,7 @@ bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
         return false;
     }
     if (place.old.expires_at_ms != due_ms) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
+        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
         return false;
     }
     expire_entry(fsm, &command, &place);

@@ -13,7 +13,7 @@ static void remove_object(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_
     struct vxc_object *object = vxc_object_find_by_id(fsm, key.data[0], vxc_load_u64(body.data));
 
     if (object == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMES, "name without an object");
+        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "name without an object");
     } else {
         vxc_object_destroy(fsm, object);
     }

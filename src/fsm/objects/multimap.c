@@ -217,7 +217,7 @@ static bool locate_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->row), KEY_OFFSET, body, &element) != 0 ||
         element.value.size != 8) {
-        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap key");
+        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap key");
         return true;
     }
     if (!vxc_slice_equal(element.key, command->key)) {
@@ -242,7 +242,7 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
         return false;
     }
     if (entry_decode(body, &entry) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
+        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
         return false;
     }
     if (!vxc_slice_equal(entry.value, value)) {
@@ -433,7 +433,7 @@ static bool remove_entries(struct vxc_fsm *fsm, struct key_removal *removal)
     while (!pauses && vxc_table_scan_next(scan, &key, &body)) {
         struct entry entry;
         if (entry_decode(body, &entry) != 0) {
-            vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
+            vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
             break;
         }
         fsm->extra_work += REMOVAL_WORK;
@@ -458,7 +458,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     struct vxc_object *object = vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, removal->object_id);
 
     if (object == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "multimap key without a multimap");
+        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "multimap key without a multimap");
         return true;
     }
     const struct vxc_command command = {.op = VXC_OP_MULTIMAP_REMOVE_KEY,

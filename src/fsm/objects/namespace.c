@@ -51,7 +51,7 @@ static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_ro
     }
     if (vxc_element_decode(vxc_row_key_slice(key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != ID_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "malformed namespace");
+        vxc_fsm_corrupt(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         return false;
     }
     if (!vxc_slice_equal(element.key, name)) {
@@ -96,7 +96,7 @@ static struct vxc_namespace_index *index_create(struct vxc_fsm *fsm)
             element.value.size == ID_SIZE) {
             index_add(index, vxc_load_u64(element.value.data), key);
         } else {
-            vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "malformed namespace");
+            vxc_fsm_corrupt(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         }
     }
     vxc_table_scan_close(scan);

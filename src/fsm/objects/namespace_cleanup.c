@@ -34,7 +34,7 @@ static void prune_object(struct vxc_fsm *fsm, struct prune *p, uint64_t id)
     const struct vxc_object *object = vxc_object_find_by_id(fsm, kind, id);
 
     if (object == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMES, "name without an object");
+        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "name without an object");
     } else if (object->header.count == 0) {
         const struct vxc_command destroy = {.namespace_id = object->header.namespace_id,
                                             .name = vxc_fsm_keep(fsm, object->header.name)};

@@ -74,7 +74,7 @@ static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
 
     if (db == VXC_DB_COUNTERS ? !read_counter(key, body, &header)
                               : !vxc_object_read_listed(w->fsm, key, body, &header)) {
-        vxc_fsm_damaged(w->fsm, db, "cannot determine the size of the row");
+        vxc_fsm_corrupt(w->fsm, db, "cannot determine the size of the row");
         return;
     }
     if (header.namespace_id != u->namespace_id) {

@@ -273,7 +273,7 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
     vxc_row_key_u64(&key, id);
     if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), &body) != 0 ||
         vxc_object_header_decode(body, header) != 0 || header->kind != kind) {
-        vxc_fsm_damaged(fsm, db, "missing or malformed object header");
+        vxc_fsm_corrupt(fsm, db, "missing or malformed object header");
         return false;
     }
     return true;
@@ -296,7 +296,7 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
         return 0;
     }
     if (body.size != 8) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMES, "malformed object id");
+        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "malformed object id");
         return 0;
     }
     id = vxc_load_u64(body.data);
@@ -497,7 +497,7 @@ void vxc_object_notify(struct vxc_fsm *fsm, enum vxc_event_type type, enum vxc_w
                        const struct vxc_command *command, struct vxc_slice key,
                        struct vxc_slice value)
 {
-    if (vxc_watched(fsm, kind, command->namespace_id, command->name)) {
+    if (vxc_is_watched(fsm, kind, command->namespace_id, command->name)) {
         struct vxc_event event = {
             .type = type,
             .kind = kind,
@@ -578,7 +578,7 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     if (!find_for(fsm, kind, command, result, &object)) {
         return;
     }
-    const bool has_vanished = vxc_watched(fsm, kind, command->namespace_id, command->name) &&
+    const bool has_vanished = vxc_is_watched(fsm, kind, command->namespace_id, command->name) &&
                               vxc_vanished_remove(fsm, kind, command->namespace_id, command->name);
 
     if (object != NULL) {

@@ -21,8 +21,8 @@ void vxc_vanished_add(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t na
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 
-    if (vxc_watched(fsm, kind, namespace_id, name) && !find(fsm, kind, namespace_id, name, &key) &&
-        !VXC_PLANTED(vanished_object_hides_destroy)) {
+    if (vxc_is_watched(fsm, kind, namespace_id, name) &&
+        !find(fsm, kind, namespace_id, name, &key) && !VXC_PLANTED(vanished_object_hides_destroy)) {
         vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_slice(NULL, 0),
                       vxc_slice(NULL, 0));
     }

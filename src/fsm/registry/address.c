@@ -291,7 +291,7 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
             return true;
         }
     }
-    vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+    vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
     list_begin(list);
     return false;
 }
@@ -360,7 +360,7 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
     edit->view_size = 4;
     edit->clash = edit->changed = false;
     edit->watched =
-        vxc_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_of(edit), vxc_slice(NULL, 0));
+        vxc_is_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_of(edit), vxc_slice(NULL, 0));
     list_begin(&edit->removed);
     list_begin(&edit->added);
     vxc_buffer_clear(&edit->name);
@@ -369,7 +369,7 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
         return false;
     }
     if (body.size <= HEADER_HEAD_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
         return false;
     }
     edit->next_order = vxc_load_u64(body.data);
@@ -404,7 +404,7 @@ struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_sl
         vxc_address_close(fsm);
         key_append(&edit->key, key.data, key.size);
         if (key.size == 0 || !begin_edit(fsm, edit)) {
-            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
+            vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
         }
     }
     return edit;
@@ -474,7 +474,7 @@ bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         return false;
     }
     if (!item_decode(body, item) || vxc_session_find(fsm, item->session) == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed registration");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed registration");
         return false;
     }
     return true;

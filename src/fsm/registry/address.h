@@ -80,7 +80,7 @@ int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vx
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
 /* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
  * before, and the encoded list of its unmarked registrations into `list`. False, with an empty
- * list, at the end or on corruption (vxc_fsm_damaged). */
+ * list, at the end or on corruption (vxc_fsm_corrupt). */
 bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address,
                       struct vxc_buffer *list);
 

@@ -50,7 +50,7 @@ void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address)
     address->exists = true;
     fsm->extra_work += body.size / 64; /* every change walks the list several times */
     if (vxc_format1_decode(vxc_buffer_slice(&address->row), address) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
         address->clash = true; /* nothing more is done with it */
     }
 }
@@ -127,7 +127,7 @@ void vxc_address_notify(struct vxc_fsm *fsm, const struct vxc_address *address)
     struct vxc_event event = {.type = VXC_EVENT_REGISTRATIONS, .kind = VXC_WATCH_REGISTRATIONS};
     struct vxc_buffer view = {0};
 
-    if (vxc_watched(fsm, VXC_WATCH_REGISTRATIONS, address->namespace_id, vxc_slice(NULL, 0))) {
+    if (vxc_is_watched(fsm, VXC_WATCH_REGISTRATIONS, address->namespace_id, vxc_slice(NULL, 0))) {
         event.name = address->name;
         event.view = vxc_address_encode(address, &view);
         vxc_watch_notify(fsm, address->namespace_id, &event);
@@ -261,7 +261,7 @@ void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice 
     vxc_address_load_row(fsm, &address);
     had = vxc_address_count_of(&address, session);
     if (had == 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS,
                         "a session lists an address at which it is not registered");
     } else {
         for (size_t i = 0; i < address.count; i++) {

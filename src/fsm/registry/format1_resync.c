@@ -157,7 +157,7 @@ static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, s
     struct vxc_slice name;
 
     if (vxc_table_get(fsm->table, VXC_DB_REGISTRATIONS, key, &body) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
         return false;
     }
     reader = vxc_reader(body);

@@ -112,7 +112,7 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
         return false;
     }
     if (row_decode(body, row) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "malformed application node");
+        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "malformed application node");
         return false;
     }
     return true;
@@ -123,7 +123,7 @@ static bool row_at(struct vxc_fsm *fsm, const struct vxc_node_list *space, size_
                    struct node_row *row)
 {
     if (!row_get(fsm, space->namespace_id, space->entries[position].node_id, row)) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "missing application node");
+        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "missing application node");
         return false;
     }
     return !vxc_node_is_marked(fsm, row->session);
@@ -281,7 +281,7 @@ static void notify(struct vxc_fsm *fsm, struct vxc_node_list *space, enum vxc_ev
 {
     struct vxc_event event = {.type = type, .kind = VXC_WATCH_MEMBERS};
 
-    if (!vxc_watched(fsm, VXC_WATCH_MEMBERS, space->namespace_id, vxc_slice(NULL, 0))) {
+    if (!vxc_is_watched(fsm, VXC_WATCH_MEMBERS, space->namespace_id, vxc_slice(NULL, 0))) {
         return;
     }
     event.key = row->node_id;
@@ -325,7 +325,7 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
     vxc_check(session != NULL);
     if (!row_get(fsm, vxc_session_node_namespace(session), vxc_session_node_id(session), &row) ||
         row.session != id) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session lists a missing application node");
+        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
     leave(fsm, session, &row);
@@ -402,7 +402,7 @@ static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_session *before = vxc_session_find(fsm, row->session);
 
     if (before == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "application node of a missing session");
+        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "application node of a missing session");
         return;
     }
     row->node_id = command->key;
@@ -556,7 +556,7 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
     }
     space = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
     if (!row_get(fsm, vxc_session_node_namespace(session), node_id, &row)) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session lists a missing application node");
+        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
     if (!charge(fsm, vxc_session_node_namespace(session),

@@ -157,7 +157,7 @@ void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_s
     }
     (void)vxc_address_open_row(fsm, key);
     if (!vxc_address_get(fsm, key, &item) || item.session != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
         return;
     }
     vxc_address_remove(fsm, key, &item);

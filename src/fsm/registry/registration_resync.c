@@ -160,7 +160,7 @@ static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_sl
     struct vxc_wanted_add add = {.name = vxc_buffer_slice(&fsm->address->name)};
 
     if (!vxc_address_get(fsm, key, &item)) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
         return;
     }
     add.node_id = item.node_id;
@@ -315,7 +315,7 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         break;
     case DONE:
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
-            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
+            vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS,
                             "some registrations of a session are missing");
         }
         result->found = r->changed;

@@ -50,7 +50,7 @@ static void convert(struct vxc_fsm *fsm, struct vxc_slice list_key,
     struct vxc_row_key key;
 
     if (vxc_session_registration_count(fsm, item->session) == 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "registration without a session");
+        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "registration without a session");
         return;
     }
     if (vxc_session_owns(fsm, item->session, VXC_OWNED_REGISTRATION, list_key)) {

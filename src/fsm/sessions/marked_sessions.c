@@ -97,7 +97,7 @@ static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t s
 
     for (const struct vxc_row_key *row = batch.keys; row < batch.keys + batch.count; row++) {
         if (row->size <= VXC_OWNED_HEAD_SIZE) {
-            vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "malformed resource of a session");
+            vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "malformed resource of a session");
             break;
         }
         const uint8_t kind = row->data[VXC_OWNED_HEAD_SIZE - 1];

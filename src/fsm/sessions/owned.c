@@ -262,7 +262,7 @@ void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_ow
         vxc_node_registry_disown(fsm, session, key);
         break;
     default:
-        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a session owns a resource of an unknown kind");
+        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a session owns a resource of an unknown kind");
     }
     fsm->released_bytes += vxc_max_u64(dirty_bytes(fsm), before) - before;
 }
@@ -293,7 +293,7 @@ static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         vxc_registration_disowned(fsm);
     }
     if (release->kind != 0 && vxc_session_owned_count(fsm, release->session, release->kind) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
+        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return true;
     }
     if (next_kind(fsm, release)) {

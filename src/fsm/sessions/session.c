@@ -183,7 +183,7 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session)
     struct vxc_row_key key;
 
     if (vxc_session_items(session) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
+        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return;
     }
     vxc_session_row_key(&key, 's', session->id);

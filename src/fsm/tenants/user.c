@@ -159,7 +159,7 @@ int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_vie
         return VXC_ENOTFOUND;
     }
     if (!row_decode(body, view)) {
-        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed user");
+        vxc_fsm_corrupt(fsm, VXC_DB_CLUSTER, "malformed user");
         return VXC_ENOTFOUND;
     }
     return 0;

@@ -37,7 +37,7 @@ struct vxc_audit_client {
     bool is_authenticated;
     char group[VXC_USER_NAME_SIZE_MAX + 1];   /* the user if authenticated, else the host */
     char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the other of the two */
-    struct vxc_logger_pace pace;
+    struct vxc_logger_rate_limit pace;
     struct denial last;
 };
 
@@ -130,7 +130,7 @@ static void sweep(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
             at = &c->next;
         } else if (c->pace.left_out > 0) {
             log_denial(g, &c->last, c->pace.left_out - 1);
-            c->pace = (struct vxc_logger_pace){.told_ms = now_ms};
+            c->pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
         } else {
             *at = c->next;
             vxc_free(c);
@@ -140,7 +140,7 @@ static void sweep(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
 
 void vxc_audit_turn(struct vxc_gateway *g, uint64_t now_ms)
 {
-    sweep(g, now_ms, VXC_LOGGER_PACE_MS);
+    sweep(g, now_ms, VXC_LOGGER_RATE_LIMIT_MS);
 }
 
 void vxc_audit_flush(struct vxc_gateway *g)
@@ -192,7 +192,7 @@ static void deny(struct vxc_gateway *g, const struct context *x, const char *nam
 
     c = c != NULL ? c : &uncounted;
     describe(g, x, name, &c->last);
-    if (vxc_logger_pace_take(&c->pace, vxc_gateway_now_ms(g), &left_out)) {
+    if (vxc_logger_rate_limit_take(&c->pace, vxc_gateway_now_ms(g), &left_out)) {
         log_denial(g, &c->last, left_out);
     }
 }

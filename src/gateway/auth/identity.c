@@ -87,7 +87,7 @@ static void become(struct vxc_caller *caller, struct vxc_slice name, const char 
     enlist(caller);
     if (refusal != NULL) {
         vxc_denied_add(caller);
-    } else if (!vxc_rights_are_none(caller)) {
+    } else if (!vxc_permissions_are_none(caller)) {
         vxc_denied_remove(caller);
     }
 }
@@ -288,7 +288,7 @@ static void look_at(struct vxc_caller *caller, const struct vxc_certificate_show
  * the generic client certificate under --require-auth, which every tenant has. */
 static void limit_if_powerless(struct vxc_caller *caller)
 {
-    if (!vxc_conn_is_local(caller->conn) && vxc_rights_are_none(caller) &&
+    if (!vxc_conn_is_local(caller->conn) && vxc_permissions_are_none(caller) &&
         !is_named(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
         vxc_denied_add(caller);
     }

@@ -88,7 +88,7 @@ static struct vxc_levels least(const struct vxc_caller *caller)
     struct vxc_levels levels = {0};
 
     if (caller->user == NULL) {
-        levels.may = VXC_RIGHTS_ALL;
+        levels.may = VXC_PERMISSIONS_ALL;
     } else if (caller->refusal == NULL) {
         levels.may = vxc_level_bits(is_usual ? VXC_LEVEL_WRITE : VXC_LEVEL_ANY);
     }
@@ -285,8 +285,8 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
     }
 }
 
-bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
-                      const struct vxc_message *m, const struct vxc_message_schema *schema)
+bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
+                           const struct vxc_message *m, const struct vxc_message_schema *schema)
 {
     const struct vxc_levels levels =
         m->kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels;
@@ -323,32 +323,32 @@ static bool allows(void *data, const struct vxc_holding *holding)
            ((r->levels.may_some & right) != 0 && may_at(r->caller, place, holding->name, right));
 }
 
-bool vxc_rights_are_none(const struct vxc_caller *caller)
+bool vxc_permissions_are_none(const struct vxc_caller *caller)
 {
     return !vxc_levels_are_some(least(caller)) && grants_of(caller).count == 0;
 }
 
-bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level)
+bool vxc_permissions_cover_all(const struct vxc_caller *caller, enum vxc_level level)
 {
     return (vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(level)) != 0;
 }
 
-const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session)
+const char *vxc_permissions_forbid_session(struct vxc_caller *caller, uint64_t session)
 {
     struct review review = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
 
-    if (vxc_rights_cover_all(caller, VXC_LEVEL_WRITE)) {
+    if (vxc_permissions_cover_all(caller, VXC_LEVEL_WRITE)) {
         return NULL;
     }
     return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &review, allows);
 }
 
-bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)
+bool vxc_permissions_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)
 {
     return vxc_levels_are_some(vxc_levels_in(caller, name));
 }
 
-bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace_id)
+bool vxc_permissions_show_session(const struct vxc_caller *caller, uint64_t namespace_id)
 {
     return (caller->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
            namespace_id == caller->namespace_id;

@@ -291,7 +291,7 @@ void vxc_gateway_on_event(void *data, const struct vxc_event *e)
         uint64_t left_out = 0;
 
         if (e->type == VXC_EVENT_SESSION_EXPIRED &&
-            vxc_logger_pace_take(&g->expired, vxc_gateway_now_ms(g), &left_out)) {
+            vxc_logger_rate_limit_take(&g->expired, vxc_gateway_now_ms(g), &left_out)) {
             vxc_logger_event(g->options.logger, VXC_LOGGED_SESSION_EXPIRED,
                              "session=%llu left_out=%llu", (unsigned long long)e->session,
                              (unsigned long long)left_out);

@@ -138,7 +138,7 @@ static bool is_visible(const struct vxc_caller *viewer, const struct vxc_caller 
     const bool has_namespace = caller->greeted && caller->namespace_id != VXC_NAMESPACE_NONE;
 
     return (viewer->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
-           (has_namespace && vxc_rights_show_session(viewer, caller->namespace_id)) ||
+           (has_namespace && vxc_permissions_show_session(viewer, caller->namespace_id)) ||
            VXC_PLANTED(access_connections_of_others);
 }
 

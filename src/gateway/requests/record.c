@@ -144,7 +144,7 @@ static int session_row(struct vxc_caller *caller, struct vxc_slice first, struct
 
     (void)second;
     (void)spare;
-    if (rv == 0 && !vxc_rights_show_session(caller, namespace_of(first))) {
+    if (rv == 0 && !vxc_permissions_show_session(caller, namespace_of(first))) {
         return 0;
     }
     vxc_store_be64(key, m.session_info.session);
@@ -237,8 +237,9 @@ static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct v
 static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                          struct vxc_buffer *spare, struct vxc_buffer *out)
 {
-    return vxc_rights_show_namespace(caller, first) ? plain_row(caller, first, second, spare, out)
-                                                    : 0;
+    return vxc_permissions_show_namespace(caller, first)
+               ? plain_row(caller, first, second, spare, out)
+               : 0;
 }
 
 /* A user that was created with the flag to keep a list has no bytes for that list. */
@@ -341,7 +342,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
 
     query.namespace_id = caller->namespace_id;
     if ((m->kind == VXC_KIND_LOCK_SEARCH || m->kind == VXC_KIND_NAMESPACE_USAGE) &&
-        (vxc_rights_cover_all(caller, VXC_LEVEL_READ) ||
+        (vxc_permissions_cover_all(caller, VXC_LEVEL_READ) ||
          VXC_PLANTED(access_search_ignores_grants))) {
         query.flags |= VXC_COMMAND_ALL_NAMESPACES;
     }
@@ -396,7 +397,7 @@ static void answer_record(struct vxc_caller *caller, uint32_t request_id,
     }
     if (rv == 0 && result.found && m->kind == VXC_KIND_SESSION_GET &&
         m->session_get.session != vxc_caller_session(caller)) {
-        result.found = vxc_rights_show_session(caller, namespace_of(result.value));
+        result.found = vxc_permissions_show_session(caller, namespace_of(result.value));
     }
     if (rv == 0 && result.found) {
         rv = m->kind == VXC_KIND_SESSION_GET
@@ -497,14 +498,16 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
                                                      .compression = m->snapshot_begin.compression,
                                                      .is_streamed = m->snapshot_begin.stream};
 
-        rv = vxc_snapshots_begin(g->options.snapshots, &request, &id, &err);
+        rv = vxc_snapshot_jobs_begin(g->options.snapshots, &request, &id, &err);
     }
     if (m->kind == VXC_KIND_SNAPSHOT_READ) {
-        rv = vxc_snapshots_read(g->options.snapshots, caller, m->snapshot_read.id,
-                                m->snapshot_read.offset, m->snapshot_read.size, &g->scratch, &err);
-        vxc_snapshots_release(g->options.snapshots, caller, rv == 0 ? m->snapshot_read.offset : 0);
+        rv = vxc_snapshot_jobs_read(g->options.snapshots, caller, m->snapshot_read.id,
+                                    m->snapshot_read.offset, m->snapshot_read.size, &g->scratch,
+                                    &err);
+        vxc_snapshot_jobs_release(g->options.snapshots, caller,
+                                  rv == 0 ? m->snapshot_read.offset : 0);
     } else {
-        rv = rv != 0 ? rv : vxc_snapshots_look(g->options.snapshots, caller, id, &view, &err);
+        rv = rv != 0 ? rv : vxc_snapshot_jobs_look(g->options.snapshots, caller, id, &view, &err);
         rv = rv != 0 ? rv : put_snapshot(&view, &g->scratch);
     }
     vxc_audit_read(caller, m, id, rv);
@@ -521,7 +524,7 @@ static void answer_snapshot_end(struct vxc_caller *caller, uint32_t request_id, 
     struct vxc_message reply = vxc_message_of(VXC_KIND_TRUTH_REPLY);
 
     reply.truth_reply.index = vxc_fsm_applied_index(g->options.fsm);
-    reply.truth_reply.truth = vxc_snapshots_end(g->options.snapshots, caller, id);
+    reply.truth_reply.truth = vxc_snapshot_jobs_end(g->options.snapshots, caller, id);
     vxc_reply_message(caller, request_id, 0, &reply);
 }
 

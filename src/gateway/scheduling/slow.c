@@ -9,7 +9,7 @@
 enum {
     LOOK_US = 5000,      /* between two looks at what holds up the log */
     LONG_TURN_MS = 20,   /* more is the node's own work, or nobody gave it a processor */
-    TOLD_EVERY_MS = 1000 /* as vxc_logger_pace has it */
+    TOLD_EVERY_MS = 1000 /* as vxc_logger_rate_limit has it */
 };
 
 #define AS_CONFIGURED UINT64_MAX

@@ -277,7 +277,7 @@ static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
     return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
            view.user.size == 0 ||
            vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
-           vxc_rights_cover_all(caller, VXC_LEVEL_READ);
+           vxc_permissions_cover_all(caller, VXC_LEVEL_READ);
 }
 
 /* The connection takes the session over; another connection of it is closed. */
@@ -401,7 +401,7 @@ static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
         vxc_lease_forget_review(lease);
         lease->review.user = vxc_strdup(user); /* NULL costs another check */
         lease->review.user_index = caller->user_index;
-        lease->review.forbidden = vxc_rights_forbid_session(caller, lease->session);
+        lease->review.forbidden = vxc_permissions_forbid_session(caller, lease->session);
     }
     return lease->review.forbidden;
 }

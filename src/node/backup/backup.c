@@ -74,7 +74,7 @@ static void on_corrupt_file(void *data, const struct vxc_error *why)
 }
 
 static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t index,
-                                                const struct vxc_image_progress *progress)
+                                                const struct vxc_snapshot_progress *progress)
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
@@ -89,7 +89,7 @@ static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t 
 
 static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct vxc_error *err)
 {
-    const struct vxc_image_progress progress = vxc_backup_report_progress(&b->report);
+    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(&b->report);
     struct vxc_backup_retention retention = retention_of(b, index, &progress);
     int rv;
 
@@ -103,7 +103,7 @@ static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct
 /* True if files were removed. If not, the lack of space remains the error to report. */
 static bool free_space(struct vxc_backups *b, uint64_t bytes)
 {
-    const struct vxc_image_progress progress = vxc_backup_report_progress(&b->report);
+    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(&b->report);
     const struct vxc_backup_retention retention =
         retention_of(b, b->view.stats.applied_index, &progress);
     uint64_t removed;
@@ -325,7 +325,7 @@ static void *work(void *data)
     bool is_abandoned;
 
     (void)pthread_setname_np(pthread_self(), "vxc-backup");
-    vxc_thread_stand_back(); /* clients come first */
+    vxc_thread_lower_priority(); /* clients come first */
     vxc_backup_report_ask(&b->report);
     (void)vxc_config_check_backup_directory(b->folder.path, b->data, &err);
     vxc_backup_report_answer(&b->report);

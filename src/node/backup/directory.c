@@ -172,8 +172,10 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
                                              struct vxc_backup_file *file)
 {
     char *path = vxc_format("%s/%s", folder->path, file->name);
-    struct vxc_image_info *info = vxc_malloc(sizeof *info); /* too large for a stack of ours */
-    const int rv = path == NULL || info == NULL ? VXC_ENOMEM : vxc_image_glance(path, info, NULL);
+    struct vxc_snapshot_metadata *info =
+        vxc_malloc(sizeof *info); /* too large for a stack of ours */
+    const int rv =
+        path == NULL || info == NULL ? VXC_ENOMEM : vxc_snapshot_read_summary(path, info, NULL);
     enum vxc_backup_kind kind = VXC_BACKUP_FOREIGN;
 
     if (rv == 0 && vxc_backup_history_contains(folder->history, info)) {
@@ -188,12 +190,12 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
 }
 
 int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
-                          const struct vxc_image_progress *progress, struct vxc_error *err)
+                          const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     char *path = vxc_format("%s/%s", folder->path, file->name);
-    struct vxc_image_info *info = vxc_malloc(sizeof *info);
+    struct vxc_snapshot_metadata *info = vxc_malloc(sizeof *info);
     const int rv = path == NULL || info == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-                                                : vxc_image_inspect(path, progress, info, err);
+                                                : vxc_snapshot_inspect(path, progress, info, err);
 
     vxc_free(info);
     vxc_free(path);
@@ -237,14 +239,14 @@ int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
 /* A part that nobody has locked is of a member that was killed. */
 static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const char *name)
 {
-    char whole[VXC_BACKUP_NAME_MAX + sizeof VXC_ASIDE_SUFFIX];
+    char whole[VXC_BACKUP_NAME_MAX + sizeof VXC_ATOMIC_FILE_SUFFIX];
     const size_t size = strlen(name);
-    const size_t suffix = sizeof VXC_ASIDE_SUFFIX - 1;
+    const size_t suffix = sizeof VXC_ATOMIC_FILE_SUFFIX - 1;
     struct vxc_backup_file file;
     int fd;
 
     if (size <= suffix || size >= sizeof whole ||
-        strcmp(name + size - suffix, VXC_ASIDE_SUFFIX) != 0) {
+        strcmp(name + size - suffix, VXC_ATOMIC_FILE_SUFFIX) != 0) {
         return;
     }
     (void)snprintf(whole, sizeof whole, "%.*s", (int)(size - suffix), name);

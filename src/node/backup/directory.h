@@ -62,7 +62,7 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
                                              struct vxc_backup_file *file);
 /* Reads the whole file and checks every checksum. VXC_ECORRUPT and others. */
 int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
-                          const struct vxc_image_progress *progress, struct vxc_error *err);
+                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 int vxc_backup_dir_remove(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
                           struct vxc_error *err);
 

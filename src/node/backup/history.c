@@ -17,7 +17,7 @@ int vxc_backup_history_add(struct vxc_backup_history *history, uint64_t node_id,
     uint8_t entry[ORIGIN_SIZE];
 
     vxc_store_u64(entry, node_id);
-    vxc_store_u64(entry + 8, vxc_image_origin(incarnation));
+    vxc_store_u64(entry + 8, vxc_snapshot_origin(incarnation));
     return vxc_buffer_append(&history->origins, entry, sizeof entry);
 }
 
@@ -52,7 +52,7 @@ void vxc_backup_history_free(struct vxc_backup_history *history)
 }
 
 bool vxc_backup_history_contains(const struct vxc_backup_history *history,
-                                 const struct vxc_image_info *file)
+                                 const struct vxc_snapshot_metadata *file)
 {
     if (memcmp(file->cluster_id, history->cluster_id, sizeof history->cluster_id) != 0) {
         return false;

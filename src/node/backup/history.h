@@ -12,7 +12,7 @@
 #include "vxc/node.h"
 
 struct vxc_backup_history {
-    uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
+    uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     bool is_restored;          /* another cluster may have the same id */
     struct vxc_buffer origins; /* per current or former member: node id u64, origin u64 */
 };
@@ -26,6 +26,6 @@ void vxc_backup_history_free(struct vxc_backup_history *history);
 
 /* False when in doubt: a file without an origin belongs to no restored cluster. */
 bool vxc_backup_history_contains(const struct vxc_backup_history *history,
-                                 const struct vxc_image_info *file);
+                                 const struct vxc_snapshot_metadata *file);
 
 #endif

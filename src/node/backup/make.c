@@ -20,7 +20,7 @@ struct work {
     uint64_t renewed_ms; /* when the others were last told */
     struct vxc_download download;
     char *path;
-    struct vxc_aside aside;
+    struct vxc_atomic_file aside;
     uint64_t stay_free;    /* bytes of the directory's disk that the node's data needs */
     struct vxc_error full; /* the directory is; the rest is only counted */
 };
@@ -76,7 +76,7 @@ static int open_file(struct work *w, struct vxc_error *err)
     choose_name(w->make, w->made, name);
     w->path = vxc_format("%s/%s", w->make->folder->path, name);
     return w->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-                           : vxc_aside_open(&w->aside, w->path, err);
+                           : vxc_atomic_file_open(&w->aside, w->path, err);
 }
 
 /* A full directory does not end the download: retention needs the exact size to decide what to
@@ -96,10 +96,10 @@ static int put(void *data, const void *bytes, size_t size, struct vxc_error *err
         rv = check_space(w, size, err);
     }
     rv = rv != 0 || offset != 0 ? rv : open_file(w, err);
-    rv = rv != 0 ? rv : vxc_aside_write(&w->aside, bytes, size, err);
+    rv = rv != 0 ? rv : vxc_atomic_file_write(&w->aside, bytes, size, err);
     if (rv == VXC_ENOSPC) {
         w->full = *err;
-        vxc_aside_close(&w->aside);
+        vxc_atomic_file_close(&w->aside);
         rv = 0;
     }
     vxc_backup_report_answer(w->make->report);
@@ -122,7 +122,7 @@ static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 
 static int publish(struct work *w, struct vxc_error *err)
 {
-    const struct vxc_image_progress progress = vxc_backup_report_progress(w->make->report);
+    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(w->make->report);
     int rv;
 
     w->made->bytes = w->make->needed_bytes = w->download.offset;
@@ -131,7 +131,7 @@ static int publish(struct work *w, struct vxc_error *err)
         (void)check_space(w, w->made->bytes, err); /* for a message with the sizes */
         return VXC_ENOSPC;
     }
-    rv = vxc_image_publish(&w->aside, w->download.sha256, &progress, err);
+    rv = vxc_snapshot_publish(&w->aside, w->download.sha256, &progress, err);
     if (rv == VXC_ECORRUPT) {
         vxc_backup_link_record_corruption(w->make->link);
     }
@@ -148,12 +148,12 @@ static int make_file(struct work *w, struct vxc_error *err)
     w->made->node_id = m->node_id;
     w->download = (struct vxc_download){.data = w, .call = call, .put = put, .pause = on_pause};
     tell_others(w);
-    rv = vxc_download_run(&w->download, VXC_IMAGE_LZ4, err);
+    rv = vxc_download_run(&w->download, VXC_SNAPSHOT_CODEC_LZ4, err);
     vxc_backup_report_ask(m->report);
     if (rv == 0 && (rv = publish(w, err)) == VXC_ENOSPC) {
         m->space_bytes = m->needed_bytes + w->stay_free;
     }
-    vxc_aside_close(&w->aside);
+    vxc_atomic_file_close(&w->aside);
     vxc_backup_report_answer(m->report);
     vxc_free(w->path);
     return rv;

@@ -107,7 +107,7 @@ void vxc_backup_report_answer(struct vxc_backup_report *r)
     (void)pthread_mutex_unlock(&r->lock);
 }
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     struct vxc_backup_report *r = data;
 
@@ -118,9 +118,9 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
     return !atomic_load(&r->link->canceled);
 }
 
-struct vxc_image_progress vxc_backup_report_progress(struct vxc_backup_report *r)
+struct vxc_snapshot_progress vxc_backup_report_progress(struct vxc_backup_report *r)
 {
-    return (struct vxc_image_progress){.data = r, .on_progress = on_progress};
+    return (struct vxc_snapshot_progress){.data = r, .on_progress = on_progress};
 }
 
 static void *watch(void *data)

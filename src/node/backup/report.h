@@ -43,7 +43,7 @@ void vxc_backup_report_free(struct vxc_backup_report *report);
 void vxc_backup_report_ask(struct vxc_backup_report *report);
 void vxc_backup_report_answer(struct vxc_backup_report *report);
 /* For long reads between these two: progress counts as an answer, and a stop cancels the read. */
-struct vxc_image_progress vxc_backup_report_progress(struct vxc_backup_report *report);
+struct vxc_snapshot_progress vxc_backup_report_progress(struct vxc_backup_report *report);
 
 void vxc_backup_report_failure(struct vxc_backup_report *report, enum vxc_backup_trouble trouble,
                                const struct vxc_error *err);

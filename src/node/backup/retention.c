@@ -214,7 +214,7 @@ static void add_entry(struct plan *plan, struct vxc_backup_file *file)
 /* Close the plan also after a failure. */
 static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
 {
-    const struct vxc_image_progress *progress = r->progress;
+    const struct vxc_snapshot_progress *progress = r->progress;
     int rv;
 
     *plan = (struct plan){
@@ -231,7 +231,7 @@ static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, st
     }
     for (size_t i = 0; i < plan->list.count; i++) {
         if (progress != NULL &&
-            !progress->on_progress(progress->data, VXC_IMAGE_CHECKING, i, plan->list.count)) {
+            !progress->on_progress(progress->data, VXC_SNAPSHOT_CHECKING, i, plan->list.count)) {
             return vxc_error_set(err, VXC_ECANCELED, "the node is stopping");
         }
         add_entry(plan, &plan->list.files[i]);

@@ -28,7 +28,7 @@ struct vxc_backup_retention {
     /* Files beyond this index are not from this node's past. They neither count nor are removed. */
     uint64_t index;
     const char *made; /* name of the backup that was just made and verified; NULL = none */
-    const struct vxc_image_progress *progress; /* of verification; may be NULL */
+    const struct vxc_snapshot_progress *progress; /* of verification; may be NULL */
     void *data;
     /* Called for a file that fails verification; may be NULL. */
     void (*on_corrupt)(void *data, const struct vxc_error *why);

@@ -23,13 +23,13 @@ static int discard(const struct vxc_node *n, const char *name, struct vxc_error 
 
     vxc_identity_path(&n->identity, name, path);
     vxc_identity_path(&n->identity, "discarded", aside);
-    vxc_image_remove_folder(aside);
+    vxc_snapshot_remove_directory(aside);
     (void)unlink(aside); /* either may remain after a crash */
     if (rename(path, aside) != 0 && errno != ENOENT) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "cannot rename %s: %s", path,
                              strerror(errno));
     }
-    vxc_image_remove_folder(aside);
+    vxc_snapshot_remove_directory(aside);
     (void)unlink(aside); /* if it is a file */
     return vxc_identity_flush(&n->identity, err);
 }
@@ -70,7 +70,7 @@ void vxc_node_forget_discarded_state(const struct vxc_node *n)
     char path[1200];
 
     vxc_identity_path(&n->identity, "discarded", path);
-    vxc_image_remove_folder(path);
+    vxc_snapshot_remove_directory(path);
 }
 
 int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
@@ -130,12 +130,12 @@ static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
 
         if (number != 0 && number < newest &&
             snprintf(path, sizeof path, "%.1200s/%.255s", n->identity.path, entry->d_name) > 0) {
-            vxc_image_remove_folder(path);
+            vxc_snapshot_remove_directory(path);
         }
     }
 }
 
-bool vxc_node_discard_damaged(struct vxc_node *n)
+bool vxc_node_discard_corrupt(struct vxc_node *n)
 {
     DIR *folder = opendir(n->identity.path);
     unsigned long number = 0;
@@ -184,6 +184,6 @@ int vxc_node_move_state_aside(struct vxc_node *n, struct vxc_error *err)
     /* Opening has created an empty one, which is not worth keeping. */
     (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
     vxc_identity_path(&n->identity, "state", path);
-    vxc_image_remove_folder(path);
+    vxc_snapshot_remove_directory(path);
     return 0;
 }

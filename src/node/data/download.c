@@ -14,7 +14,7 @@ enum {
     SMALL_READ_BYTES = 64 * 1024,
     LARGE_READ_BYTES = 512 * 1024,
     BACKLOG_BYTES = 2 * 1024 * 1024,
-    TAIL_BYTES = VXC_IMAGE_SHA256_SIZE + 4, /* the SHA-256 and a CRC, which it does not cover */
+    TAIL_BYTES = VXC_SNAPSHOT_SHA256_SIZE + 4, /* the SHA-256 and a CRC, which it does not cover */
 };
 
 /* The end is not known in advance, so the last bytes so far are held back. */
@@ -44,7 +44,7 @@ static int hash(struct hash *h, const uint8_t *bytes, size_t size, struct vxc_er
 
 static int check_hash(const struct vxc_download *d, const struct hash *h, struct vxc_error *err)
 {
-    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+    uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
 
     if (EVP_DigestFinal_ex(h->context, sha256, NULL) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
@@ -116,7 +116,7 @@ static int read_backlog(struct vxc_download *d, struct hash *h, struct vxc_error
     return rv;
 }
 
-int vxc_download_run(struct vxc_download *d, enum vxc_image_compression compression,
+int vxc_download_run(struct vxc_download *d, enum vxc_snapshot_codec compression,
                      struct vxc_error *err)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_BEGIN);

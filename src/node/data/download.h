@@ -20,12 +20,12 @@ struct vxc_download {
     int (*pause)(void *data, unsigned ms, struct vxc_error *err);
 
     struct vxc_snapshot_record snapshot; /* as the node last reported it, without the SHA-256 */
-    uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+    uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
     uint64_t offset; /* bytes that have been put */
 };
 
 /* Can be repeated. VXC_ECORRUPT: the bytes that were put do not match the node's SHA-256. */
-int vxc_download_run(struct vxc_download *download, enum vxc_image_compression compression,
+int vxc_download_run(struct vxc_download *download, enum vxc_snapshot_codec compression,
                      struct vxc_error *err);
 /* Updates `snapshot`. A put that blocks calls this regularly, or the node drops the snapshot. */
 int vxc_download_poll(struct vxc_download *download, struct vxc_error *err);

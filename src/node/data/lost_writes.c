@@ -45,7 +45,7 @@ static int sync_directory(const struct vxc_node *n, const char *name, struct vxc
 
     vxc_identity_path(&n->identity, name, path);
     fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    rv = fd >= 0 && vxc_disk_sync_folder(fd) == 0 ? 0 : failed(n, "flush", name, err);
+    rv = fd >= 0 && vxc_disk_sync_directory(fd) == 0 ? 0 : failed(n, "flush", name, err);
     if (fd >= 0) {
         (void)close(fd); /* only read from */
     }
@@ -59,7 +59,7 @@ static void remove_part(const struct vxc_node *n)
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         vxc_identity_path(&n->identity, names[i], path);
-        vxc_image_remove_folder(path);
+        vxc_snapshot_remove_directory(path);
     }
 }
 

@@ -181,15 +181,15 @@ void vxc_node_close_storage(struct vxc_node *n)
 
 int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_snapshots_options options = {.clock = n->clock,
-                                            .logger = &n->logger,
-                                            .node_id = n->options.node_id,
-                                            .data = n,
-                                            .on_corrupt = vxc_node_on_corrupt_snapshot};
+    struct vxc_snapshot_jobs_options options = {.clock = n->clock,
+                                                .logger = &n->logger,
+                                                .node_id = n->options.node_id,
+                                                .data = n,
+                                                .on_corrupt = vxc_node_on_corrupt_snapshot};
     char path[1200];
 
     vxc_identity_path(&n->identity, "snapshots", path);
     options.folder = path;
-    options.origin = vxc_image_origin(n->identity.incarnation);
-    return vxc_snapshots_create(&options, &n->snapshots, err);
+    options.origin = vxc_snapshot_origin(n->identity.incarnation);
+    return vxc_snapshot_jobs_create(&options, &n->snapshots, err);
 }

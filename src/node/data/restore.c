@@ -35,7 +35,7 @@ struct life {
     struct vxc_buffer configuration;
     struct vxc_fsm_restore_options options;
     struct vxc_fsm_restore_report report;
-    struct vxc_beginning beginning;
+    struct vxc_restore_entry beginning;
     struct vxc_buffer entry; /* of the beginning */
     uint64_t stamp_ms;       /* cluster time of the state */
 };
@@ -121,7 +121,7 @@ static void begin_alone(struct vxc_fsm_restore_options *options)
 }
 
 /* The id is the beginning of SHA-256 over a head, the file's SHA-256 and the list. */
-static int begin_together(struct life *life, const struct vxc_image_info *info,
+static int begin_together(struct life *life, const struct vxc_snapshot_metadata *info,
                           struct vxc_error *err)
 {
     struct vxc_fsm_restore_options *options = &life->options;
@@ -161,7 +161,7 @@ static void find_former_voters(struct life *life, struct vxc_store *store)
     }
 }
 
-static int edit(void *data, struct vxc_store *store, const struct vxc_image_info *info,
+static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
                 struct vxc_error *err)
 {
     struct life *life = data;
@@ -204,7 +204,7 @@ static int encode_entry(struct life *life, uint64_t stamp_ms, struct vxc_error *
 }
 
 /* Each node has the next term for its entry, and has voted in none of them. */
-static int begin(void *data, const struct vxc_log_base *base, struct vxc_beginning **beginning,
+static int begin(void *data, const struct vxc_log_base *base, struct vxc_restore_entry **beginning,
                  struct vxc_error *err)
 {
     struct life *life = data;
@@ -236,7 +236,7 @@ static int identify(void *data, const char *folder, struct vxc_error *err)
 
 /* ---- all of it ---- */
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     const struct vxc_restore_options *options = data;
 
@@ -264,8 +264,8 @@ static void describe(const struct life *life, struct vxc_restore_report *report)
 }
 
 int vxc_restore_preview(const struct vxc_restore_options *options,
-                        const struct vxc_image_info *info,
-                        uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE], struct vxc_error *err)
+                        const struct vxc_snapshot_metadata *info,
+                        uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err)
 {
     struct life life = {.node_id = options->node_id};
     int rv = read_spec(&life, options->initial_cluster, err);
@@ -273,19 +273,19 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
     if (rv == 0 && life.spec.count > 1) {
         rv = begin_together(&life, info, err);
     }
-    memcpy(cluster_id, life.options.cluster_id, VXC_IMAGE_CLUSTER_ID_SIZE);
+    memcpy(cluster_id, life.options.cluster_id, VXC_SNAPSHOT_CLUSTER_ID_SIZE);
     return rv;
 }
 
-int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_image_reader *reader,
+int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapshot_reader *reader,
                     struct vxc_restore_report *report, struct vxc_restored_state *state,
                     struct vxc_error *err)
 {
     struct vxc_restore_options o = vxc_restore_options();
     struct life life = {.node_id = 0};
-    const struct vxc_image_restore_hooks hooks = {&life, edit, identify, begin};
-    const struct vxc_image_progress progress = {.data = &o, .on_progress = on_progress};
-    struct vxc_image_reader file = {.fd = -1};
+    const struct vxc_snapshot_restore_hooks hooks = {&life, edit, identify, begin};
+    const struct vxc_snapshot_progress progress = {.data = &o, .on_progress = on_progress};
+    struct vxc_snapshot_reader file = {.fd = -1};
     int rv;
 
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
@@ -304,12 +304,12 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_image_
     rv = rv != 0 ? rv : encode_configuration(&life, err);
     if (rv == 0 && reader == NULL) {
         reader = &file;
-        rv = vxc_image_reader_open(o.path, &file, err);
+        rv = vxc_snapshot_reader_open(o.path, &file, err);
     }
     rv = rv != 0 ? rv
-                 : vxc_image_restore(reader, o.data, o.node_id, &hooks,
-                                     o.on_progress == NULL ? NULL : &progress, err);
-    vxc_image_reader_close(&file);
+                 : vxc_snapshot_restore(reader, o.data, o.node_id, &hooks,
+                                        o.on_progress == NULL ? NULL : &progress, err);
+    vxc_snapshot_reader_close(&file);
     if (rv == 0 && report != NULL) {
         describe(&life, report);
     }

@@ -9,8 +9,8 @@
  * the id of the cluster that a restore of that snapshot creates; otherwise the id is all zeros (a
  * single node gets a random one). VXC_EINVAL, VXC_ENOMEM. */
 int vxc_restore_preview(const struct vxc_restore_options *options,
-                        const struct vxc_image_info *info,
-                        uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE], struct vxc_error *err);
+                        const struct vxc_snapshot_metadata *info,
+                        uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err);
 
 /* What decides the options with which the restored node should start. */
 struct vxc_restored_state {
@@ -20,7 +20,7 @@ struct vxc_restored_state {
 
 /* vxc_node_restore(), which also fills in *state. Reads options->path unless `reader` (borrowed)
  * has opened that snapshot. */
-int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_image_reader *reader,
+int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapshot_reader *reader,
                     struct vxc_restore_report *report, struct vxc_restored_state *state,
                     struct vxc_error *err);
 

@@ -28,12 +28,12 @@ static void begin(void *data)
         o->code = vxc_error_set(o->err, VXC_EBUSY, "the state of this node is being repaired");
         return;
     }
-    o->code = vxc_snapshots_begin(n->snapshots, &o->request, &id, o->err);
+    o->code = vxc_snapshot_jobs_begin(n->snapshots, &o->request, &id, o->err);
     vxc_loop_wake(n->loop);
 }
 
 static int order(struct vxc_node *n, const char *path, int compression, void *data,
-                 vxc_snapshots_done_cb on_done, struct vxc_error *err)
+                 vxc_snapshot_jobs_done_cb on_done, struct vxc_error *err)
 {
     struct order o = {
         .node = n,
@@ -46,7 +46,7 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
                              vxc_node_is_started(n) ? "a snapshot needs a path"
                                                     : "the node is not started");
     }
-    if (compression < 0 || compression >= VXC_IMAGE_COMPRESSIONS) {
+    if (compression < 0 || compression >= VXC_SNAPSHOT_CODECS) {
         return vxc_error_set(err, VXC_EINVAL, "unknown compression type %d", compression);
     }
     o.request.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
@@ -58,14 +58,14 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
     return o.code;
 }
 
-static void describe(const struct vxc_image_info *image, struct vxc_snapshot_info *info)
+static void describe(const struct vxc_snapshot_metadata *image, struct vxc_snapshot_info *info)
 {
     *info = (struct vxc_snapshot_info){
         .node_id = image->node_id,
         .index = image->applied_index,
         .term = image->applied_term,
         .cluster_time_ms = image->cluster_time_ms,
-        .rows = vxc_image_rows(image),
+        .rows = vxc_snapshot_rows(image),
         .file_bytes = image->file_bytes,
     };
     memcpy(info->cluster_id, image->cluster_id, sizeof info->cluster_id);
@@ -79,7 +79,7 @@ struct promise {
     vxc_snapshot_cb on_done;
 };
 
-static void keep_promise(void *data, int code, const struct vxc_image_info *image,
+static void keep_promise(void *data, int code, const struct vxc_snapshot_metadata *image,
                          const struct vxc_error *err)
 {
     struct promise *p = data;
@@ -120,7 +120,7 @@ struct wait {
     struct vxc_error err;
 };
 
-static void end_wait(void *data, int code, const struct vxc_image_info *image,
+static void end_wait(void *data, int code, const struct vxc_snapshot_metadata *image,
                      const struct vxc_error *err)
 {
     struct wait *w = data;

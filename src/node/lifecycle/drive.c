@@ -59,7 +59,7 @@ static uint64_t turn_replica(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
-    wait_ms = vxc_snapshots_turn(n->snapshots, 0);
+    wait_ms = vxc_snapshot_jobs_turn(n->snapshots, 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
     vxc_node_warn_of_access(n);
     vxc_node_log_failover(n);
@@ -147,7 +147,7 @@ static void drive(struct vxc_node *n)
     if (n->state != VXC_STATE_STOPPED) {
         vxc_loop_run(n->loop);
     }
-    vxc_snapshots_cancel(
+    vxc_snapshot_jobs_cancel(
         n->snapshots); /* who waits for one need not wait for the end of the node */
     vxc_mailbox_end_run(n->mailbox);
     vxc_pipe_guard_end(&guard);
@@ -233,7 +233,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
     vxc_pipe_guard_end(&guard);
     n->dispatching = false;
     if (n->state == VXC_STATE_STOPPED) {
-        vxc_snapshots_cancel(n->snapshots);
+        vxc_snapshot_jobs_cancel(n->snapshots);
         return false;
     }
     return true;

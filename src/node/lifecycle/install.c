@@ -29,12 +29,12 @@ static bool is_receiving(void *data, uint64_t peer)
     return vxc_cluster_is_receiving(((struct vxc_node *)data)->cluster, peer);
 }
 
-void vxc_node_on_image_wanted(void *data, uint64_t peer)
+void vxc_node_on_snapshot_wanted(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
 
     if (n->supply != NULL) { /* the replica outlives it in vxc_node_free() */
-        vxc_supply_on_wanted(n->supply, peer);
+        vxc_snapshot_sender_on_wanted(n->supply, peer);
     }
     vxc_loop_wake(n->loop);
 }
@@ -47,7 +47,7 @@ void vxc_node_on_install(void *data, uint64_t peer, const struct vxc_log_base *b
     vxc_loop_wake(n->loop);
 }
 
-void vxc_node_on_damaged(void *data, uint64_t index, uint64_t ours, uint64_t theirs)
+void vxc_node_on_corrupt_state(void *data, uint64_t index, uint64_t ours, uint64_t theirs)
 {
     struct vxc_node *n = data;
 
@@ -77,7 +77,7 @@ static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
     if (!vxc_node_has_replica(n) || vxc_cluster_is_remote(n->cluster, peer)) {
         return false;
     }
-    if (vxc_replica_awaits_image(n->replica)) {
+    if (vxc_replica_awaits_snapshot(n->replica)) {
         if (!vxc_cluster_is_remote(n->cluster, n->installer.source.primary)) {
             return false;
         }
@@ -96,13 +96,13 @@ static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
     return true;
 }
 
-void vxc_node_on_image_message(void *data, uint64_t peer, const struct vxc_message *message)
+void vxc_node_on_snapshot_message(void *data, uint64_t peer, const struct vxc_message *message)
 {
     struct vxc_node *n = data;
 
     if (message->kind != VXC_KIND_PEER_IMAGE_WANT ||
         !answer_neighbor(n, peer, message->peer_image_want.index)) {
-        vxc_supply_on_message(n->supply, peer, message);
+        vxc_snapshot_sender_on_message(n->supply, peer, message);
     }
     vxc_fetch_on_message(n->fetch, peer, message);
     vxc_loop_wake(n->loop); /* the response is sent in the next turn */
@@ -113,14 +113,15 @@ void vxc_node_on_image_message(void *data, uint64_t peer, const struct vxc_messa
 int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
 {
     char path[1200];
-    struct vxc_supply_options supply = {.folder = path,
-                                        .clock = n->clock,
-                                        .logger = &n->logger,
-                                        .node_id = n->options.node_id,
-                                        .retention_bytes = n->options.log_retention_mib * VXC_MIB,
-                                        .data = n,
-                                        .send = send_to_peer,
-                                        .is_full = is_full};
+    struct vxc_snapshot_sender_options supply = {.folder = path,
+                                                 .clock = n->clock,
+                                                 .logger = &n->logger,
+                                                 .node_id = n->options.node_id,
+                                                 .retention_bytes =
+                                                     n->options.log_retention_mib * VXC_MIB,
+                                                 .data = n,
+                                                 .send = send_to_peer,
+                                                 .is_full = is_full};
     struct vxc_fetch_options fetch = {.folder = path,
                                       .clock = n->clock,
                                       .logger = &n->logger,
@@ -131,14 +132,14 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     vxc_identity_path(&n->identity, "outgoing", path);
-    rv = vxc_supply_create(&supply, &n->supply, err);
+    rv = vxc_snapshot_sender_create(&supply, &n->supply, err);
     vxc_identity_path(&n->identity, "incoming", path);
     return rv != 0 ? rv : vxc_fetch_create(&fetch, &n->fetch, err);
 }
 
 void vxc_node_close_transfers(struct vxc_node *n)
 {
-    vxc_supply_free(n->supply);
+    vxc_snapshot_sender_free(n->supply);
     vxc_fetch_free(n->fetch);
     n->supply = NULL;
     n->fetch = NULL;
@@ -149,8 +150,8 @@ void vxc_node_close_transfers(struct vxc_node *n)
 static void close_replica_and_storage(struct vxc_node *n)
 {
     if (vxc_node_has_replica(n)) {
-        vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
-        vxc_snapshots_attach(n->snapshots, NULL, NULL, NULL);
+        vxc_snapshot_sender_set_replica(n->supply, NULL, NULL, NULL, NULL);
+        vxc_snapshot_jobs_attach(n->snapshots, NULL, NULL, NULL);
         vxc_node_stop_replica(n);
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
     }
@@ -171,7 +172,7 @@ static void restart_replica(struct vxc_node *n)
     rv = rv != 0 ? rv : vxc_node_start_replica(n, &err);
     rv = rv != 0 ? rv : vxc_node_bind_vote(n, &err);
     if (rv == VXC_ECORRUPT) {
-        vxc_fatal_damage("cannot reopen the state: %s", err.text);
+        vxc_fatal_corruption("cannot reopen the state: %s", err.text);
     }
     if (rv != 0) {
         vxc_fatal("cannot reopen the state: %s", err.text);
@@ -220,11 +221,11 @@ static void repair_divergence(struct vxc_node *n)
 {
     struct vxc_error err = n->damage.divergence;
 
-    n->damage = (struct vxc_damage){0};
+    n->damage = (struct vxc_corruption_report){0};
     vxc_fetch_end(n->fetch);
     close_replica_and_storage(n);
     if (vxc_node_begin_repair(n, &err) != 0) {
-        vxc_fatal_damage("%s", err.text);
+        vxc_fatal_corruption("%s", err.text);
     }
     vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
 }
@@ -254,7 +255,7 @@ static bool free_space(struct vxc_node *n)
 {
     struct vxc_error err = {0};
 
-    if (vxc_node_discard_damaged(n)) {
+    if (vxc_node_discard_corrupt(n)) {
         (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "corrupt");
         return true;
@@ -262,7 +263,7 @@ static bool free_space(struct vxc_node *n)
     if (n->state != VXC_STATE_INSTALLING || !blocks_snapshot(n)) {
         return false;
     }
-    n->damage = (struct vxc_damage){0};
+    n->damage = (struct vxc_corruption_report){0};
     close_replica_and_storage(n);
     if (vxc_node_discard_state(n, &err) != 0 || !start_repair(n)) {
         vxc_fatal("cannot replace the outdated state: %s", err.text);
@@ -276,7 +277,7 @@ static bool free_space(struct vxc_node *n)
 
 static int write_plan(struct vxc_node *n, struct vxc_error *err)
 {
-    const struct vxc_image_info *image = vxc_fetch_info(n->fetch);
+    const struct vxc_snapshot_metadata *image = vxc_fetch_info(n->fetch);
     const bool has_diverged =
         n->state == VXC_STATE_INSTALLING && vxc_replica_has_diverged(n->replica);
     struct vxc_install install = {
@@ -308,7 +309,7 @@ static void install(struct vxc_node *n)
     vxc_fetch_end(n->fetch);
     if (n->state == VXC_STATE_INSTALLING) {
         restart_replica(n);
-        vxc_replica_lack_image(n->replica, vxc_is_lack(rv) ? rv : 0);
+        vxc_replica_lack_snapshot(n->replica, vxc_is_lack(rv) ? rv : 0);
     }
 }
 
@@ -345,7 +346,7 @@ static void observe(struct vxc_node *n, struct vxc_installer_view *v)
         v->peer_count = vxc_cluster_connected(n->cluster, v->peers);
         return;
     }
-    v->awaits_snapshot = vxc_replica_awaits_image(n->replica);
+    v->awaits_snapshot = vxc_replica_awaits_snapshot(n->replica);
     if (v->fetch == VXC_FETCH_NONE && may_fetch_in_site(n)) {
         v->peer_count = vxc_cluster_neighbors(n->cluster, v->peers, &is_complete);
     }
@@ -365,7 +366,7 @@ static uint64_t turn_installer(struct vxc_node *n)
     switch (vxc_installer_next(&n->installer, &view)) {
     case VXC_INSTALLER_WAIT:
         if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {
-            vxc_replica_lack_image(n->replica, 0);
+            vxc_replica_lack_snapshot(n->replica, 0);
         }
         return VXC_INSTALLER_RETRY_MS / 4;
     case VXC_INSTALLER_FETCH:
@@ -376,7 +377,7 @@ static uint64_t turn_installer(struct vxc_node *n)
         break;
     case VXC_INSTALLER_DEFER:
         vxc_fetch_end(n->fetch);
-        vxc_replica_lack_image(n->replica, view.fetch_error);
+        vxc_replica_lack_snapshot(n->replica, view.fetch_error);
         break;
     case VXC_INSTALLER_RESTART:
         vxc_fetch_end(n->fetch);
@@ -398,7 +399,7 @@ static void follow_installer(struct vxc_node *n)
 
 uint64_t vxc_node_turn_transfers(struct vxc_node *n)
 {
-    uint64_t wait_ms = vxc_supply_turn(n->supply);
+    uint64_t wait_ms = vxc_snapshot_sender_turn(n->supply);
 
     if (n->damage.divergence.code != 0) {
         repair_divergence(n);

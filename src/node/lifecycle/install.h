@@ -28,9 +28,9 @@ uint64_t vxc_node_turn_transfers(struct vxc_node *node);
 int vxc_node_begin_repair(struct vxc_node *node, struct vxc_error *err);
 
 /* Hooks of the replica and of the cluster. */
-void vxc_node_on_image_wanted(void *node, uint64_t peer);
+void vxc_node_on_snapshot_wanted(void *node, uint64_t peer);
 void vxc_node_on_install(void *node, uint64_t peer, const struct vxc_log_base *base);
-void vxc_node_on_damaged(void *node, uint64_t index, uint64_t ours, uint64_t theirs);
-void vxc_node_on_image_message(void *node, uint64_t peer, const struct vxc_message *message);
+void vxc_node_on_corrupt_state(void *node, uint64_t index, uint64_t ours, uint64_t theirs);
+void vxc_node_on_snapshot_message(void *node, uint64_t peer, const struct vxc_message *message);
 
 #endif

@@ -143,13 +143,13 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
 
 static void read_history(struct vxc_node *n)
 {
-    uint8_t bytes[VXC_BEGINNING_SIZE_MAX];
+    uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX];
     size_t size = sizeof bytes;
-    struct vxc_beginning beginning;
+    struct vxc_restore_entry beginning;
     char peers[16];
 
-    if (vxc_identity_read_file(&n->identity, VXC_BEGINNING_FILE, bytes, &size, NULL) == 0 &&
-        size > 0 && vxc_beginning_decode(vxc_slice(bytes, size), &beginning) == 0) {
+    if (vxc_identity_read_file(&n->identity, VXC_RESTORE_ENTRY_FILE, bytes, &size, NULL) == 0 &&
+        size > 0 && vxc_restore_entry_decode(vxc_slice(bytes, size), &beginning) == 0) {
         n->founding.restored_index = beginning.index;
     }
     vxc_identity_read_peers(&n->identity, peers, sizeof peers);

@@ -447,7 +447,7 @@ static void put_image(struct writer *w, const struct vxc_node *n)
 
     vxc_fetch_progress(n->fetch, &done, &total);
     open_object(w, "image");
-    number(w, "supplied_index", vxc_supply_index(n->supply));
+    number(w, "supplied_index", vxc_snapshot_sender_index(n->supply));
     number(w, "fetched_bytes", done);
     number(w, "fetched_of_bytes", total);
     number(w, "fetched_from", vxc_fetch_peer(n->fetch));

@@ -256,7 +256,7 @@ static void flush_folder(const struct vxc_store *store)
 {
     const int fd = open(store->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    if (fd < 0 || vxc_disk_sync_folder(fd) != 0) {
+    if (fd < 0 || vxc_disk_sync_directory(fd) != 0) {
         vxc_fatal("%s: flush: %s", store->path, strerror(errno));
     }
     (void)close(fd); /* nothing was written through it */

@@ -74,7 +74,7 @@ static struct vxc_lmdb_run request_from(const struct vxc_store_copy *copy, uint6
 {
     const uint64_t page_size = copy->store->page_size;
     const uint64_t start = vxc_pages_copy_next(&copy->pages, first, copy->pages.end_page);
-    const uint64_t limit = start + VXC_PREFETCH_REQUEST_BYTES_MAX / page_size;
+    const uint64_t limit = start + VXC_CACHE_ADVICE_BYTES_MAX / page_size;
     uint64_t end = start;
 
     for (;;) {

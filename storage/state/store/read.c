@@ -53,7 +53,7 @@ static int read_value(struct vxc_store *store, enum vxc_database db, struct vxc_
     int rv;
 
     if (value.mv_size > store->page_size) {
-        vxc_prefetch(value.mv_data, (size_t)value.mv_size);
+        vxc_cache_advice_will_need_mapped(value.mv_data, (size_t)value.mv_size);
     }
     rv = vxc_store_row_decode(db, key, value, body, err);
     if (rv != 0) {

@@ -228,7 +228,7 @@ static void handshake(struct load *l, struct connection *c)
     check_tls(l, vxc_tls_stream_create(l->tls, VXC_TLS_NODE_NAME, &c->tls, &l->error));
     for (;;) {
         vxc_buffer_clear(&l->encrypted);
-        const int rv = vxc_tls_shake(c->tls, &in, &l->encrypted, &l->error);
+        const int rv = vxc_tls_handshake(c->tls, &in, &l->encrypted, &l->error);
         load_send(c->fd, l->encrypted.data, l->encrypted.size);
         if (rv != VXC_EBUSY) {
             check_tls(l, rv);

@@ -62,7 +62,7 @@ static void write_bulk(struct node *primary, void *data)
 
 static bool awaits_snapshot(const struct node *node)
 {
-    return node->up && vxc_replica_awaits_image(node->replica);
+    return node->up && vxc_replica_awaits_snapshot(node->replica);
 }
 
 static void leave_snapshot(const struct scene *s)

@@ -140,7 +140,7 @@ void survivors_on_turn(const struct node *node)
                       node->id, before.index, before.term);
     }
     *tail = (struct tail){.life = node->life};
-    if (!vxc_replica_awaits_image(node->replica)) {
+    if (!vxc_replica_awaits_snapshot(node->replica)) {
         tail->end = end_of(node);
     }
 }

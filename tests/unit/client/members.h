@@ -126,7 +126,7 @@ static inline void member_read(struct world *w, struct member *member, struct li
         member->handshakes++;
     }
     if (!link->is_established) {
-        link->is_established = vxc_tls_shake(link->stream, &in, &out, NULL) == 0;
+        link->is_established = vxc_tls_handshake(link->stream, &in, &out, NULL) == 0;
         link_write(link, &out);
     }
     if (link->is_established) {

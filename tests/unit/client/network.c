@@ -185,7 +185,7 @@ static size_t decrypt(struct link *link, struct vxc_slice in, uint8_t *plain, si
         assert_int_equal(vxc_tls_stream_create(world.tls, NULL, &link->stream, NULL), 0);
     }
     if (!link->is_encrypted) {
-        link->is_encrypted = vxc_tls_shake(link->stream, &in, &out, NULL) == 0;
+        link->is_encrypted = vxc_tls_handshake(link->stream, &in, &out, NULL) == 0;
         link_write(link, &out);
     }
     if (link->is_encrypted) {

@@ -21,5 +21,5 @@ vxc_test(cluster snapshot/sender SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
     -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work
-    -Wl,--wrap=vxc_replica_offer_image)
+    -Wl,--wrap=vxc_replica_offer_snapshot)
 vxc_test(cluster snapshot/jobs SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)

@@ -81,13 +81,13 @@ static void every_message_arrives_as_it_was_sent(void **state)
     assert_int_equal(got.engine.timeout_now.last_index, 9);
     assert_int_equal(got.engine.timeout_now.last_term, 8);
 
-    m = engine_message(VXC_ENGINE_IMAGE);
+    m = engine_message(VXC_ENGINE_SNAPSHOT);
     m.engine.image = (struct vxc_log_base){.index = 400,
                                            .term = 6,
                                            .configuration_index = 1,
                                            .configuration = vxc_slice_of_string("who")};
     got = carried(&m, &out);
-    assert_int_equal(got.engine.type, VXC_ENGINE_IMAGE);
+    assert_int_equal(got.engine.type, VXC_ENGINE_SNAPSHOT);
     assert_int_equal(got.engine.image.index, 400);
     assert_int_equal(got.engine.image.term, 6);
     assert_int_equal(got.engine.image.configuration_index, 1);

@@ -468,7 +468,7 @@ static void await_log_threads(struct world *world)
         const struct vxc_peer_message *first = vxc_outbox_first(&replica->peers[i]->outbox);
 
         while (first != NULL && vxc_outbox_is_range(first) &&
-               !vxc_log_prefetch(world->log, first->engine.append.prev_index + 1)) {
+               !vxc_log_background_read(world->log, first->engine.append.prev_index + 1)) {
             (void)sched_yield();
         }
     }

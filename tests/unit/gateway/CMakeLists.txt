@@ -8,31 +8,31 @@ foreach(function propose read is_primary is_ready status members add_standby pro
 endforeach()
 foreach(name gateway requests/follower requests/membership requests/round requests/sync sessions/session)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c request_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 endforeach()
 vxc_test(gateway events/delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
 vxc_test(gateway sessions/renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room -Wl,--wrap=vxc_conn_acknowledged_bytes)
 foreach(name auth/permission auth/revocation requests/inspection sessions/namespace)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 endforeach()
 foreach(name events/changes requests/read requests/transient scheduling/cold scheduling/fairness sessions/lease
         sessions/node_start sessions/order)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 endforeach()
 vxc_test(gateway events/topology SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 vxc_test(gateway audit SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 vxc_test(gateway sessions/resume SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 vxc_test(gateway invariant SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget -Wl,--wrap=vxc_check_failed)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget -Wl,--wrap=vxc_check_failed)
 set(STUBS conn_is_local conn_is_read conn_is_choked conn_is_stalled replica_is_primary replica_status
     replica_note_clients)
 list(TRANSFORM STUBS PREPEND -Wl,--wrap=vxc_)

@@ -41,7 +41,7 @@ uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r);
 bool __wrap_vxc_replica_advances(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
-void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
+void __wrap_vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
 
 static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
                    struct vxc_proposal *proposal)
@@ -220,7 +220,7 @@ uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r)
     return 0;
 }
 
-void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner)
+void __wrap_vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner)
 {
     assert_null(snapshots);
     (void)owner;

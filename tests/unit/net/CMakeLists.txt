@@ -1,5 +1,5 @@
 vxc_test(net loop LINK vxc_net)
 vxc_test(net conn SOURCES ${FAILING_HEAP} LINK vxc_net Threads::Threads)
 vxc_test(net dial SOURCES ${FAILING_HEAP} LINK vxc_net)
-vxc_test(net handshake_worker LINK vxc_net -Wl,--wrap=vxc_tls_shake -Wl,--wrap=vxc_loop_now_ms)
+vxc_test(net handshake_worker LINK vxc_net -Wl,--wrap=vxc_tls_handshake -Wl,--wrap=vxc_loop_now_ms)
 vxc_test(net slices LINK vxc_net PkgConfig::UV)

@@ -27,11 +27,11 @@ static struct world {
     uint64_t skipped_ms;
 } world;
 
-__typeof__(vxc_tls_shake) __wrap_vxc_tls_shake, __real_vxc_tls_shake;
+__typeof__(vxc_tls_handshake) __wrap_vxc_tls_handshake, __real_vxc_tls_handshake;
 __typeof__(vxc_loop_now_ms) __wrap_vxc_loop_now_ms;
 
-int __wrap_vxc_tls_shake(struct vxc_tls_stream *stream, struct vxc_slice *in,
-                         struct vxc_buffer *out, struct vxc_error *err)
+int __wrap_vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in,
+                             struct vxc_buffer *out, struct vxc_error *err)
 {
     (void)stream;
     (void)out;
@@ -76,7 +76,7 @@ static void turn(struct world *w)
 
 static bool is_queued(const struct vxc_conn *conn)
 {
-    return conn != NULL && conn->shake != NULL && conn->shake->place != SHAKE_IDLE;
+    return conn != NULL && conn->shake != NULL && conn->shake->place != HANDSHAKE_IDLE;
 }
 
 /* Sends a real ClientHello with this last byte. 'm' is a member's. */
@@ -91,7 +91,8 @@ static void send_step(struct world *w, size_t index, char label)
                                                            VXC_TLS_CLIENT, &context, NULL),
                      0);
     assert_int_equal(vxc_tls_stream_create(context, NULL, &stream, NULL), 0);
-    assert_int_equal(__real_vxc_tls_shake(stream, &(struct vxc_slice){0}, &hello, NULL), VXC_EBUSY);
+    assert_int_equal(__real_vxc_tls_handshake(stream, &(struct vxc_slice){0}, &hello, NULL),
+                     VXC_EBUSY);
     hello.data[hello.size - 1] = (uint8_t)label;
     assert_int_equal(write(w->fds[index], hello.data, hello.size), hello.size);
     AWAIT(w, is_queued(w->conns[index]) && w->started > 0);

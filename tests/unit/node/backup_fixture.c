@@ -13,9 +13,9 @@ void init(struct fixture *f)
     char state[256];
 
     *f = (struct fixture){.history = {.cluster_id = {0xab, 1, 2, 3, 4}},
-                          .writer = {.compression = VXC_IMAGE_LZ4,
+                          .writer = {.compression = VXC_SNAPSHOT_CODEC_LZ4,
                                      .node_id = NODE_ID,
-                                     .origin = vxc_image_origin(INCARNATION)}};
+                                     .origin = vxc_snapshot_origin(INCARNATION)}};
     test_directory(f->path, sizeof f->path, "backup");
     (void)snprintf(state, sizeof state, "%s/state", f->path);
     assert_int_equal(vxc_store_open(state, &options, &f->store, &f->err), 0);
@@ -46,7 +46,7 @@ void save(struct fixture *f, uint64_t unix_ms, uint64_t index, char name[VXC_BAC
     }
     vxc_backup_dir_write_name(&f->dir, unix_ms, index, name);
     (void)snprintf(path, sizeof path, "%s/%s", f->path, name);
-    assert_int_equal(vxc_image_write(f->store, path, &f->writer, NULL, NULL, &f->err), 0);
+    assert_int_equal(vxc_snapshot_write(f->store, path, &f->writer, NULL, NULL, &f->err), 0);
 }
 
 static int open_backup(const struct fixture *f, const char *name)

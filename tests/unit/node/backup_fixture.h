@@ -16,7 +16,7 @@ struct fixture {
     struct vxc_store *store;
     struct vxc_backup_history history; /* with one member: NODE_ID, INCARNATION */
     struct vxc_backup_dir dir;
-    struct vxc_image_write_options writer; /* that member, unless a test changes it */
+    struct vxc_snapshot_write_options writer; /* that member, unless a test changes it */
     struct vxc_error err;
 };
 

@@ -493,7 +493,7 @@ static void ask_snapshot(struct caller *c, uint16_t kind, uint64_t id, struct vx
     uint32_t got;
 
     if (kind == VXC_KIND_SNAPSHOT_BEGIN) {
-        m.snapshot_begin.compression = VXC_IMAGE_LZ4;
+        m.snapshot_begin.compression = VXC_SNAPSHOT_CODEC_LZ4;
     } else if (kind == VXC_KIND_SNAPSHOT_READ) {
         m.snapshot_read.id = id;
         m.snapshot_read.size = 1024;
@@ -557,7 +557,7 @@ static void a_snapshot_holds_what_was_acknowledged(void **state)
     struct server s;
     struct caller c;
     struct vxc_message info;
-    struct vxc_image_info image;
+    struct vxc_snapshot_metadata image;
     struct vxc_error err = {0};
     char path[256];
 
@@ -567,7 +567,7 @@ static void a_snapshot_holds_what_was_acknowledged(void **state)
     dial(&c, &s);
     for (int i = 0; i < 20; i++) {
         char key[16];
-        uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
+        uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
         uint64_t id;
 
         (void)snprintf(key, sizeof key, "key %d", i);
@@ -576,7 +576,7 @@ static void a_snapshot_holds_what_was_acknowledged(void **state)
         assert_int_equal(info.snapshot_info.sha256.size, sizeof sha256);
         memcpy(sha256, info.snapshot_info.sha256.data, sizeof sha256);
         fetch_snapshot(&c, id, info.snapshot_info.file_bytes, path);
-        assert_int_equal(vxc_image_verify(path, s.root, NULL, &image, &err), 0);
+        assert_int_equal(vxc_snapshot_verify(path, s.root, NULL, &image, &err), 0);
         assert_int_equal(image.applied_index, info.snapshot_info.index);
         assert_memory_equal(image.sha256, sha256, sizeof sha256);
         assert_int_equal(image.databases[VXC_DB_MAPS].rows, 1 + i + 1); /* a header and rows */

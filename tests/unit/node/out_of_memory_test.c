@@ -253,7 +253,7 @@ static void make_snapshot(struct world *w)
     struct vxc_message reply;
     struct vxc_message info = {0};
 
-    m.snapshot_begin.compression = VXC_IMAGE_LZ4;
+    m.snapshot_begin.compression = VXC_SNAPSHOT_CODEC_LZ4;
     while (asked(w, &m, false, &reply) && reply.kind == VXC_KIND_VALUE_REPLY &&
            vxc_message_decode(VXC_KIND_SNAPSHOT_INFO, reply.value_reply.value.bytes, &info) == 0 &&
            !info.snapshot_info.ready) {

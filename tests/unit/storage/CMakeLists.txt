@@ -37,5 +37,5 @@ vxc_test(storage disk/volume LINK vxc_disk -Wl,--wrap=lseek)
 # In the system tier, because it needs TMPDIR on a disk.
 add_executable(storage_state_access_test state/access_test.c)
 vxc_test_code(storage_state_access_test storage vxc_state
-    -Wl,--wrap=vxc_memory_limit_get -Wl,--wrap=vxc_prefetch -Wl,--wrap=preadv2)
+    -Wl,--wrap=vxc_memory_limit_get -Wl,--wrap=vxc_cache_advice_will_need_mapped -Wl,--wrap=preadv2)
 vxc_add_test(storage.state.access TIER system COMMAND <bin>/test-programs/storage_state_access_test)

@@ -161,10 +161,10 @@ struct image_world {
     char target[4200];
 };
 
-static const struct vxc_image_write_options image_options = {.compression = VXC_IMAGE_LZ4,
-                                                             .chunk_size = 4096};
+static const struct vxc_snapshot_write_options image_options = {
+    .compression = VXC_SNAPSHOT_CODEC_LZ4, .chunk_size = 4096};
 
-static void ignore_difference(void *data, const struct vxc_image_difference *difference)
+static void ignore_difference(void *data, const struct vxc_snapshot_difference *difference)
 {
     (void)data;
     (void)difference;
@@ -173,7 +173,7 @@ static void ignore_difference(void *data, const struct vxc_image_difference *dif
 static int write_and_verify(void *data)
 {
     struct image_world *w = data;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_error err = {0};
     struct vxc_verify_report report;
     struct vxc_store *store;
@@ -183,25 +183,25 @@ static int write_and_verify(void *data)
                  : vxc_store_open(w->state, &(struct vxc_store_options){.read_only = true}, &store,
                                   &err);
     if (rv == 0) {
-        rv = vxc_image_write(store, w->image, &image_options, NULL, &info, &err);
+        rv = vxc_snapshot_write(store, w->image, &image_options, NULL, &info, &err);
         vxc_store_close(store);
     }
-    rv = rv != 0 ? rv : vxc_image_verify(w->image, w->d.folder, NULL, &info, &err);
-    return rv != 0 ? rv : vxc_image_extract(w->image, w->target, NULL, &info, &err);
+    rv = rv != 0 ? rv : vxc_snapshot_verify(w->image, w->d.folder, NULL, &info, &err);
+    return rv != 0 ? rv : vxc_snapshot_extract(w->image, w->target, NULL, &info, &err);
 }
 
 static int compare(void *data)
 {
     struct image_world *w = data;
-    struct vxc_image_view before = {0};
-    struct vxc_image_view after = {0};
+    struct vxc_snapshot_state before = {0};
+    struct vxc_snapshot_state after = {0};
     struct vxc_error err = {0};
-    int rv = vxc_image_view_open(w->first, w->d.folder, NULL, &before, &err);
+    int rv = vxc_snapshot_state_open(w->first, w->d.folder, NULL, &before, &err);
 
-    rv = rv != 0 ? rv : vxc_image_view_open(w->first, w->d.folder, NULL, &after, &err);
-    rv = rv != 0 ? rv : vxc_image_diff(before.store, after.store, NULL, ignore_difference, &err);
-    vxc_image_view_close(&before);
-    vxc_image_view_close(&after);
+    rv = rv != 0 ? rv : vxc_snapshot_state_open(w->first, w->d.folder, NULL, &after, &err);
+    rv = rv != 0 ? rv : vxc_snapshot_diff(before.store, after.store, NULL, ignore_difference, &err);
+    vxc_snapshot_state_close(&before);
+    vxc_snapshot_state_close(&after);
     return rv;
 }
 
@@ -220,12 +220,12 @@ static void remove_state_copy(const char *folder)
 static void check_images(void *data)
 {
     struct image_world *w = data;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_error err = {0};
     char path[4300];
 
     if (access(w->image, F_OK) == 0) {
-        assert_int_equal(vxc_image_inspect(w->image, NULL, &info, &err), 0);
+        assert_int_equal(vxc_snapshot_inspect(w->image, NULL, &info, &err), 0);
         assert_int_equal(unlink(w->image), 0);
     }
     (void)snprintf(path, sizeof path, "%s.part", w->image);
@@ -252,7 +252,7 @@ static void make_images(struct image_world *w)
     (void)snprintf(w->image, sizeof w->image, "%s/image", w->d.folder);
     (void)snprintf(w->first, sizeof w->first, "%s/first", w->d.folder);
     (void)snprintf(w->target, sizeof w->target, "%s/target", w->d.folder);
-    assert_int_equal(vxc_image_write(w->d.store, w->first, &image_options, NULL, NULL, &err), 0);
+    assert_int_equal(vxc_snapshot_write(w->d.store, w->first, &image_options, NULL, NULL, &err), 0);
     driver_close(&w->d); /* an open one is of no use in a child */
 }
 

@@ -20,7 +20,7 @@ static inline int pair_step(struct vxc_tls_stream *stream, struct vxc_buffer *fr
                             struct vxc_buffer *to)
 {
     struct vxc_slice in = vxc_buffer_slice(from);
-    const int rv = vxc_tls_shake(stream, &in, to, NULL);
+    const int rv = vxc_tls_handshake(stream, &in, to, NULL);
 
     if (in.size > 0) {
         memmove(from->data, in.data, in.size);

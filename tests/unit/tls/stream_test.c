@@ -207,14 +207,14 @@ static void what_is_no_tls_has_a_reason(void **state)
     struct vxc_buffer out = {0};
 
     (void)state;
-    assert_int_equal(vxc_tls_shake(client, &in, &out, &err), VXC_EPROTO);
+    assert_int_equal(vxc_tls_handshake(client, &in, &out, &err), VXC_EPROTO);
     assert_string_equal(err.text, "the remote side does not use TLS");
     assert_int_equal(vxc_tls_look(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
     vxc_tls_stream_free(client);
 
     client = stream_of("client", VXC_TLS_CLIENT, VXC_TLS_NODE_NAME);
     in = vxc_tls_refusal;
-    assert_int_equal(vxc_tls_shake(client, &in, &out, &err), VXC_EPROTO);
+    assert_int_equal(vxc_tls_handshake(client, &in, &out, &err), VXC_EPROTO);
     assert_non_null(strstr(err.text, "does not use TLS"));
     vxc_tls_stream_free(client);
     vxc_buffer_free(&out);
@@ -227,7 +227,7 @@ static bool hello_contains(const char *name, const char *text)
     struct vxc_buffer hello = {0};
     bool contains;
 
-    assert_int_equal(vxc_tls_shake(client, &in, &hello, &err), VXC_EBUSY);
+    assert_int_equal(vxc_tls_handshake(client, &in, &hello, &err), VXC_EBUSY);
     contains = memmem(hello.data, hello.size, text, strlen(text)) != NULL;
     vxc_tls_stream_free(client);
     vxc_buffer_free(&hello);

@@ -62,7 +62,7 @@ static struct vxc_status_poll_row *respond(struct fixture *f, uint64_t id, const
 /* Also collects the findings about sites. */
 static const struct vxc_site *site_b(struct fixture *f)
 {
-    vxc_census_diagnose(&f->census, &f->diagnosis);
+    vxc_poll_once_diagnose(&f->census, &f->diagnosis);
     f->problems_count = 0;
     for (size_t i = 0; i < f->diagnosis.count; i++) {
         if (strcmp(f->diagnosis.findings[i].rule->check, "sites") == 0) {

@@ -88,8 +88,9 @@ static int run_join(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    vxc_cli_say(cli, "joined the node registry (%u nodes); send SIGINT or SIGTERM to leave",
-                reply.rows.count);
+    vxc_cli_print_message(cli,
+                          "joined the node registry (%u nodes); send SIGINT or SIGTERM to leave",
+                          reply.rows.count);
     signal_number = stay(cli, signals);
     if (signal_number == 0) {
         return vxc_cli_fail_code(

@@ -42,8 +42,9 @@ static int find_filter(struct vxc_cli *cli, const char **filter)
     }
     rv = vxc_cli_status_number(cli, "state_format", &format);
     if (rv == 0 && format < VXC_FORMAT_ACCESS) {
-        vxc_cli_say(cli, "until all members are upgraded, --namespace does not hide the sessions "
-                         "of other namespaces from an operator");
+        vxc_cli_print_message(
+            cli, "until all members are upgraded, --namespace does not hide the sessions "
+                 "of other namespaces from an operator");
         *filter = NULL;
     }
     return rv;
@@ -94,7 +95,7 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
 
     if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(second.size > 0 ? second : first),
                            &m) != VXC_OK) {
-        vxc_cli_say(cli, "skipped a session record that this version cannot read");
+        vxc_cli_print_message(cli, "skipped a session record that this version cannot read");
         return false;
     }
     if (!is_in(&m.session_info, listing->filter)) {
@@ -120,10 +121,11 @@ static int run_session_list(struct vxc_cli *cli)
         vxc_out_end(&cli->out);
     }
     if (listing.hidden > 0 && vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) == NULL) {
-        vxc_cli_say(cli, "sessions of other namespaces are not shown; show all with -n '*'");
+        vxc_cli_print_message(cli,
+                              "sessions of other namespaces are not shown; show all with -n '*'");
     } else if (rv == 0 && cli->out.rows == 0 && vxc_out_is_interactive(&cli->out)) {
-        vxc_cli_say(cli, "no sessions%s; vxc top also shows clients without a session",
-                    listing.filter != NULL ? " in this namespace" : "");
+        vxc_cli_print_message(cli, "no sessions%s; vxc top also shows clients without a session",
+                              listing.filter != NULL ? " in this namespace" : "");
     }
     return rv;
 }
@@ -144,7 +146,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_message *m)
     rv = find_filter(cli, &filter);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv == 0 && !reply.found && vxc_out_is_interactive(&cli->out)) {
-        vxc_cli_say(cli, "no such session (see vxc session list)");
+        vxc_cli_print_message(cli, "no such session (see vxc session list)");
     }
     if (rv != 0 || !reply.found) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;

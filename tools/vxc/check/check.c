@@ -228,8 +228,9 @@ static int give_up(struct vxc_cli *cli, const char *why)
 /* /livez and /readyz of one node, over the port that clients use. */
 static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 {
-    const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
-    struct vxc_census_response response;
+    const uint64_t timeout_ms =
+        cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
+    struct vxc_poll_once_response response;
     struct vxc_diagnosis d = {.now_ms = (int64_t)time(NULL) * 1000};
     char why[400];
 
@@ -237,7 +238,7 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
         return give_up(cli, "ready and live check one node, but several endpoints are set; select "
                             "one with -e HOST:PORT");
     }
-    json_t *status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &response);
+    json_t *status = vxc_poll_once_request(cli, cli->endpoints, timeout_ms, &response);
     const bool has_status = status != NULL;
     json_decref(status);
     if (response.err.code == VXC_EDENIED) {
@@ -272,7 +273,7 @@ static int check_all(struct vxc_cli *cli)
     struct vxc_diagnosis d;
     struct vxc_members members;
     char text[400];
-    int rv = vxc_members_ask(cli, true, VXC_CENSUS_MS, &members);
+    int rv = vxc_members_ask(cli, true, VXC_STATUS_POLL_MS, &members);
 
     if (rv == VXC_EDENIED) {
         return give_up(cli, vxc_client_message(cli->client));
@@ -282,8 +283,8 @@ static int check_all(struct vxc_cli *cli)
     }
     (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
                    vxc_client_message(cli->client));
-    rv = vxc_census_take(cli, &members, &census);
-    vxc_census_diagnose(&census, &d);
+    rv = vxc_poll_once(cli, &members, &census);
+    vxc_poll_once_diagnose(&census, &d);
     if (rv != 0 || d.topology.source == NULL) {
         rv = rv != 0 ? give_up(cli, "out of memory") : show_no_response(cli, text);
     } else {

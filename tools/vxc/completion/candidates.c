@@ -203,7 +203,7 @@ static void offer_form(const struct place *p, const char *subject, const char *c
     } else if (strncmp(form, "FILE", 4) == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strncmp(form, "DIR", 3) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_FOLDERS, "", "");
+        p->on_word(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
     } else if (strncmp(form, "COMMAND", 7) == 0) {
         p->on_word(p->data, VXC_CANDIDATE_COMMANDS, "", "");
     } else if (strncmp(form, "ARGUMENT", 8) == 0) {
@@ -372,7 +372,7 @@ static void offer_value(const struct place *p)
     } else if (strcmp(option->argument, "FILE") == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strcmp(option->argument, "DIR") == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_FOLDERS, "", "");
+        p->on_word(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
     } else {
         for (const char *const *word = choices_of((size_t)p->option); word != NULL && *word != NULL;
              word++) {

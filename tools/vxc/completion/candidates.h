@@ -11,7 +11,7 @@
 enum vxc_candidate_kind {
     VXC_CANDIDATE_WORD,
     VXC_CANDIDATE_FILES,
-    VXC_CANDIDATE_FOLDERS,
+    VXC_CANDIDATE_DIRECTORIES,
     VXC_CANDIDATE_COMMANDS, /* of the system */
 };
 

@@ -117,7 +117,7 @@ static void print(void *data, enum vxc_candidate_kind kind, const char *word, co
     static const char *const kinds[] = {
         [VXC_CANDIDATE_WORD] = "",
         [VXC_CANDIDATE_FILES] = "files",
-        [VXC_CANDIDATE_FOLDERS] = "folders",
+        [VXC_CANDIDATE_DIRECTORIES] = "folders",
         [VXC_CANDIDATE_COMMANDS] = "commands",
     };
 

@@ -36,7 +36,7 @@ static void on_trouble(void *data, bool is_fatal, const char *text)
     }
     if (is_fatal || !look->cli->quiet) {
         (void)snprintf(line, sizeof line, "%s%s", is_fatal ? "" : "warning: ", text);
-        vxc_say_tame(line); /* it may quote the file */
+        vxc_async_output_tame(line); /* it may quote the file */
         (void)fprintf(stderr, "%s\n", line);
     }
 }
@@ -129,8 +129,9 @@ static int run_show(struct vxc_cli *cli)
         return VXC_EXIT_USAGE;
     }
     if (file == NULL && cli->argc == 0 && access(SERVICE_FILE, R_OK) == 0) {
-        vxc_cli_say(cli, "to include the configuration file of the installed service, add "
-                         "--config " SERVICE_FILE);
+        vxc_cli_print_message(cli,
+                              "to include the configuration file of the installed service, add "
+                              "--config " SERVICE_FILE);
     }
     return VXC_EXIT_DONE;
 }
@@ -164,9 +165,9 @@ static int run_check(struct vxc_cli *cli)
         return rv;
     }
     if (good && !look.as_rows) {
-        vxc_cli_say(cli, "%s: the configuration is valid%s",
-                    file == NULL ? "the environment" : file,
-                    look.warnings == 0 ? "" : ", with warnings");
+        vxc_cli_print_message(cli, "%s: the configuration is valid%s",
+                              file == NULL ? "the environment" : file,
+                              look.warnings == 0 ? "" : ", with warnings");
     }
     return good ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
 }

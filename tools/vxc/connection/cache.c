@@ -53,12 +53,12 @@ static bool stays_as_it_was(const struct vxc_cli *cli)
 
 /* ---- places ---- */
 
-static void give_up(struct vxc_kept *place)
+static void give_up(struct vxc_client_cache_slot *place)
 {
     vxc_client_free(place->client);
     free(place->made_for);
     vxc_buffer_free(&place->checked);
-    *place = (struct vxc_kept){.client = NULL};
+    *place = (struct vxc_client_cache_slot){.client = NULL};
 }
 
 void vxc_keep_free(struct vxc_keep *keep)
@@ -78,7 +78,7 @@ void vxc_keep_enter(struct vxc_cli *cli)
 
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
-    struct vxc_kept *place = data;
+    struct vxc_client_cache_slot *place = data;
 
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
         place->broken = true;
@@ -112,7 +112,7 @@ static char *describe(const struct vxc_client_options *options, uint32_t max_sta
     return text;
 }
 
-static void use(struct vxc_kept *place, struct vxc_cli *cli)
+static void use(struct vxc_client_cache_slot *place, struct vxc_cli *cli)
 {
     place->user = cli;
     cli->client = place->client;
@@ -122,7 +122,7 @@ static void use(struct vxc_kept *place, struct vxc_cli *cli)
 bool vxc_keep_client(struct vxc_cli *cli, struct vxc_client_options *options, int *rv)
 {
     struct vxc_keep *keep = cli->keep;
-    struct vxc_kept *place = NULL;
+    struct vxc_client_cache_slot *place = NULL;
     char *wanted;
 
     *rv = VXC_OK;
@@ -181,7 +181,7 @@ void vxc_keep_wait(struct vxc_keep *keep, int fd)
         int64_t timeout_ms = -1;
         fds[0] = (struct pollfd){.fd = fd, .events = POLLIN};
         for (size_t i = 0; i < VXC_KEPT_MAX; i++) {
-            struct vxc_kept *place = &keep->places[i];
+            struct vxc_client_cache_slot *place = &keep->places[i];
             if (place->client != NULL) {
                 (void)vxc_client_dispatch(place->client);
             }

@@ -15,7 +15,7 @@ struct vxc_cli;
 
 #define VXC_KEPT_MAX 4u /* for as many namespaces, servers or timeouts in turn */
 
-struct vxc_kept {
+struct vxc_client_cache_slot {
     struct vxc_client *client; /* NULL = this place is free */
     char *made_for;            /* what the client was told; owned */
     struct vxc_cli *user;      /* the command that uses it now */
@@ -24,7 +24,7 @@ struct vxc_kept {
 };
 
 struct vxc_keep {
-    struct vxc_kept places[VXC_KEPT_MAX];
+    struct vxc_client_cache_slot places[VXC_KEPT_MAX];
     size_t next; /* to be given up when all are taken */
     bool spent;
     bool is_typed;       /* a person enters the commands, not a script */

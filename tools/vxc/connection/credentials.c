@@ -148,16 +148,18 @@ void vxc_credentials_report_unused(const struct vxc_cli *cli)
     if (!has_connected(cli)) {
         for (size_t i = 0; i < SETTINGS_COUNT; i++) {
             if (vxc_cli_explicit(cli, settings[i].id) != NULL) {
-                vxc_cli_say(cli, "--%s is ignored: this command did not connect to a cluster",
-                            vxc_options[settings[i].id].name);
+                vxc_cli_print_message(cli,
+                                      "--%s is ignored: this command did not connect to a cluster",
+                                      vxc_options[settings[i].id].name);
             }
         }
         return;
     }
     if (vxc_cli_explicit(cli, VXC_OPTION_TLS_NAME) != NULL && variable(TLS_VARIABLE) == NULL) {
-        vxc_cli_say(cli, "--tls-name is ignored: without --tls the connection is not encrypted");
+        vxc_cli_print_message(
+            cli, "--tls-name is ignored: without --tls the connection is not encrypted");
     }
     if (tls != NULL && tls[0] == '\0') {
-        vxc_cli_say(cli, "--tls is an empty string: the connection is not encrypted");
+        vxc_cli_print_message(cli, "--tls is an empty string: the connection is not encrypted");
     }
 }

@@ -77,7 +77,7 @@ static int find_embedded_server(struct vxc_cli *cli)
         return fail_without_address(cli, data);
     }
     if (!is_reported && (cli->verbose || vxc_terminal_is(stderr))) {
-        vxc_cli_say(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
+        vxc_cli_print_message(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
         is_reported = true;
     }
     return 0;

@@ -48,8 +48,9 @@ static void say_what_counts_more(const struct vxc_cli *cli)
         const char *value = getenv(variables[i]);
 
         if (value != NULL && value[0] != '\0') {
-            vxc_cli_say(cli, "%s is set (%s) and takes precedence over the current context",
-                        variables[i], value);
+            vxc_cli_print_message(cli,
+                                  "%s is set (%s) and takes precedence over the current context",
+                                  variables[i], value);
         }
     }
 }
@@ -96,8 +97,8 @@ static int take_options(struct vxc_cli *cli, struct vxc_context *context,
                                     strerror(errno));
             }
             if (access(value, F_OK) != 0) {
-                vxc_cli_say(cli, "--%s %s: %s; saving the context anyway", vxc_options[option].name,
-                            value, strerror(errno));
+                vxc_cli_print_message(cli, "--%s %s: %s; saving the context anyway",
+                                      vxc_options[option].name, value, strerror(errno));
             }
         }
         fault = vxc_context_value_fault(i, value);
@@ -128,7 +129,7 @@ static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *n
     rv = take_options(cli, context, paths);
     rv = rv != 0 ? rv : write_them(cli, contexts);
     if (rv == 0 && contexts->in_use[0] == '\0') {
-        vxc_cli_say(cli, "to make it the current context, run: vxc context use %s", name);
+        vxc_cli_print_message(cli, "to make it the current context, run: vxc context use %s", name);
     }
     return rv;
 }
@@ -193,7 +194,7 @@ static int run_remove(struct vxc_cli *cli)
         contexts.in_use = was_in_use ? "" : contexts.in_use;
         rv = write_them(cli, &contexts);
         if (rv == 0 && was_in_use) {
-            vxc_cli_say(cli, "removed the current context; no context is selected now");
+            vxc_cli_print_message(cli, "removed the current context; no context is selected now");
         }
     } else if (rv == 0) {
         rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);

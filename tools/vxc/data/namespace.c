@@ -71,9 +71,9 @@ static void say_missing(const struct vxc_cli *cli, const char *name, const struc
     struct vxc_buffer shown = {0};
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
-        vxc_cli_say(cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
-                    (const char *)shown.data, meant != NULL ? "; did you mean \"" : "",
-                    meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+        vxc_cli_print_message(cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
+                              (const char *)shown.data, meant != NULL ? "; did you mean \"" : "",
+                              meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
     }
     vxc_buffer_free(&shown);
 }
@@ -149,9 +149,9 @@ static void drop_namespace(struct vxc_cli *cli)
     const bool is_argument = strncmp(cli->command->arguments, "NAMESPACE", 9) == 0;
 
     if (name != NULL && !is_argument) {
-        vxc_cli_say(cli, "--namespace is ignored: %s%s%s is not limited to a namespace",
-                    cli->family->name, cli->command->name[0] != '\0' ? " " : "",
-                    cli->command->name);
+        vxc_cli_print_message(cli, "--namespace is ignored: %s%s%s is not limited to a namespace",
+                              cli->family->name, cli->command->name[0] != '\0' ? " " : "",
+                              cli->command->name);
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }

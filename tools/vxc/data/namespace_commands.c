@@ -77,8 +77,9 @@ static int run_namespace_prune(struct vxc_cli *cli)
     if (rv == 0) {
         vxc_cli_show_number(cli, "destroyed", destroyed);
     } else if (destroyed > 0) {
-        vxc_cli_say(cli, "at least %lld objects were destroyed; repeat the command for the rest",
-                    (long long)destroyed);
+        vxc_cli_print_message(
+            cli, "at least %lld objects were destroyed; repeat the command for the rest",
+            (long long)destroyed);
     }
     return rv;
 }
@@ -92,7 +93,8 @@ static int run_namespace_remove(struct vxc_cli *cli)
     int rv;
 
     if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
-        vxc_cli_say(cli, "--namespace is ignored: the argument names the namespace to remove");
+        vxc_cli_print_message(cli,
+                              "--namespace is ignored: the argument names the namespace to remove");
     }
     request.name = vxc_text(cli->argv[0]);
     if (request.name.size == 0) {

@@ -183,7 +183,7 @@ static void note_connection(struct watcher *w, const struct vxc_notice *notice)
         w->alone_since_ms = w->alone_since_ms != 0 ? w->alone_since_ms : vxc_clock_now_ms();
     } else if (notice->type == VXC_NOTICE_CONNECTED) {
         if (w->told) {
-            vxc_cli_say(w->cli, "reconnected to the cluster");
+            vxc_cli_print_message(w->cli, "reconnected to the cluster");
         }
         w->alone_since_ms = 0;
         w->told = false;
@@ -299,7 +299,8 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
         return 0;
     } else if (!vxc_bytes_equal(*key, watch->key)) {
         vxc_show_key(&shown, vxc_slice_of(*key), "--key64");
-        vxc_cli_say(typed->cli, "using the key %.*s", (int)shown.size, (const char *)shown.data);
+        vxc_cli_print_message(typed->cli, "using the key %.*s", (int)shown.size,
+                              (const char *)shown.data);
         vxc_buffer_free(&shown);
     }
     watch->key = *key;
@@ -338,7 +339,8 @@ static int64_t tell_absence(struct watcher *w)
     if (now_ms - w->alone_since_ms < ABSENCE_MS) {
         return (int64_t)(w->alone_since_ms + ABSENCE_MS - now_ms);
     }
-    vxc_cli_say(w->cli, "no server is reachable; the watch resumes after reconnecting: %s", w->why);
+    vxc_cli_print_message(
+        w->cli, "no server is reachable; the watch resumes after reconnecting: %s", w->why);
     w->told = true;
     return -1;
 }
@@ -392,7 +394,8 @@ static int run_watch(struct vxc_cli *cli)
         rv = vxc_namespace_look(cli, &is_new);
     }
     if (rv == 0 && is_new) { /* a session lives in one, and may be there before the first writer */
-        vxc_cli_say(cli, "creating the namespace for this watch; it remains after the watch exits");
+        vxc_cli_print_message(
+            cli, "creating the namespace for this watch; it remains after the watch exits");
     }
     if (rv == 0) {
         rv = vxc_cli_signals(cli, 0, &signals);
@@ -406,7 +409,7 @@ static int run_watch(struct vxc_cli *cli)
         rv = add_watch(&typed, kind);
     }
     if (rv == 0) {
-        vxc_cli_say(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
+        vxc_cli_print_message(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
         rv = watch(&w, signals);
         cli->on_notice = NULL;
         (void)vxc_client_session_close(cli->client); /* else its lease ends it */

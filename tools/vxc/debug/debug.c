@@ -93,7 +93,8 @@ static void add_parts(struct debug *g)
 {
     for (size_t i = 0; i < PARTS; i++) {
         struct vxc_buffer *bytes = add(g, parts[i].name, parts[i].what);
-        const enum vxc_apart end = vxc_apart(parts[i].write, &g->doctor, PATIENCE_MS, bytes);
+        const enum vxc_subprocess_run end =
+            vxc_subprocess_run(parts[i].write, &g->doctor, PATIENCE_MS, bytes);
 
         if (end != VXC_APART_DONE) {
             static const char hangs[] =
@@ -103,9 +104,9 @@ static void add_parts(struct debug *g)
             const char *why = end == VXC_APART_HANGS ? hangs : crashed;
 
             (void)vxc_buffer_append(bytes, why, strlen(why));
-            vxc_cli_say(g->cli, "%s is incomplete: %s", parts[i].name,
-                        end == VXC_APART_HANGS ? "collecting it timed out"
-                                               : "the reader was killed by a signal");
+            vxc_cli_print_message(g->cli, "%s is incomplete: %s", parts[i].name,
+                                  end == VXC_APART_HANGS ? "collecting it timed out"
+                                                         : "the reader was killed by a signal");
         }
     }
 }
@@ -130,7 +131,7 @@ static int gather(struct debug *g)
         }
         vxc_status_poll_free(census);
         g->doctor.status = NULL; /* it was part of that */
-        rv = vxc_census_take(g->cli, &g->doctor.members, census);
+        rv = vxc_poll_once(g->cli, &g->doctor.members, census);
         add_json(g, "status-2.json", "status of all members a few seconds later",
                  status_json(census));
     }
@@ -139,7 +140,7 @@ static int gather(struct debug *g)
 
 /* ---- writing ---- */
 
-static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
+static int open_archive(const struct debug *g, struct vxc_atomic_file *file, int *fd)
 {
     struct vxc_error err = {0};
     struct stat status;
@@ -150,7 +151,7 @@ static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
                                 "%s: %s; remove it or choose another name", g->path,
                                 strerror(EEXIST));
         }
-        if (vxc_aside_open_destination(file, g->path, &err) != 0) {
+        if (vxc_atomic_file_open_destination(file, g->path, &err) != 0) {
             return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s", err.text);
         }
         *fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
@@ -188,20 +189,22 @@ static int write_archive(struct debug *g, int fd)
 static void describe(const struct debug *g)
 {
     for (size_t i = 0; i < g->count; i++) {
-        vxc_cli_say(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name, g->files[i].bytes.size,
-                    g->files[i].what);
+        vxc_cli_print_message(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name,
+                              g->files[i].bytes.size, g->files[i].what);
     }
-    vxc_cli_say(g->cli, "the archive contains host names, addresses and file paths, but no keys, "
-                        "values, secrets, or names of maps, locks and users");
+    vxc_cli_print_message(g->cli,
+                          "the archive contains host names, addresses and file paths, but no keys, "
+                          "values, secrets, or names of maps, locks and users");
     if (access(g->doctor.data, X_OK) != 0) {
-        vxc_cli_say(g->cli,
-                    "no permission to read %s; for a complete archive, run as root or as the user "
-                    "that runs vxcd",
-                    g->doctor.data);
+        vxc_cli_print_message(
+            g->cli,
+            "no permission to read %s; for a complete archive, run as root or as the user "
+            "that runs vxcd",
+            g->doctor.data);
     }
     if (strcmp(g->path, "-") != 0) {
-        vxc_cli_say(g->cli, "review it before you share it: tar -xzf %s && less %s/*", g->path,
-                    g->folder);
+        vxc_cli_print_message(g->cli, "review it before you share it: tar -xzf %s && less %s/*",
+                              g->path, g->folder);
     }
 }
 
@@ -219,7 +222,7 @@ static void name_files(struct debug *g)
 static int run(struct vxc_cli *cli)
 {
     struct debug *g = vxc_calloc(1, sizeof *g);
-    struct vxc_aside file = {.fd = -1};
+    struct vxc_atomic_file file = {.fd = -1};
     struct vxc_error err = {0};
     int fd = -1;
     int rv;
@@ -239,10 +242,10 @@ static int run(struct vxc_cli *cli)
         }
     }
     if (rv == 0 && file.fd >= 0 &&
-        (vxc_aside_flush(&file, &err) != 0 || vxc_aside_publish(&file, &err) != 0)) {
+        (vxc_atomic_file_flush(&file, &err) != 0 || vxc_atomic_file_publish(&file, &err) != 0)) {
         rv = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
     }
-    vxc_aside_close(&file);
+    vxc_atomic_file_close(&file);
     if (rv == 0) {
         describe(g);
         if (strcmp(g->path, "-") != 0) {

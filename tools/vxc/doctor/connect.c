@@ -97,9 +97,9 @@ static int name_vxc(struct vxc_doctor *d)
 
 static int take_census(struct vxc_doctor *d)
 {
-    const int rv = vxc_census_take(d->cli, &d->members, &d->census);
+    const int rv = vxc_poll_once(d->cli, &d->members, &d->census);
 
-    vxc_census_diagnose(&d->census, &d->diagnosis);
+    vxc_poll_once_diagnose(&d->census, &d->diagnosis);
     return rv;
 }
 
@@ -126,7 +126,7 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
                                                                : "./vxc-data");
         return 0;
     }
-    cli->timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
+    cli->timeout_ms = cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
     rv = vxc_cli_client(cli);
     if (rv != 0) {
         return rv;

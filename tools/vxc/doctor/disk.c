@@ -235,7 +235,7 @@ void vxc_doctor_check_disk(struct vxc_doctor *d)
 {
     struct vxc_buffer got = {0};
     struct sight s = {.error = EIO};
-    const enum vxc_apart end = vxc_apart(look, d->data, PATIENCE_MS, &got);
+    const enum vxc_subprocess_run end = vxc_subprocess_run(look, d->data, PATIENCE_MS, &got);
 
     if (end == VXC_APART_DONE && got.size == sizeof s) {
         memcpy(&s, got.data, sizeof s);

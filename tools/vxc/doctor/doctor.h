@@ -88,7 +88,7 @@ void vxc_doctor_check_cluster(struct vxc_doctor *d); /* cluster.c */
 
 /* ---- in a process of its own (subprocess.c) ---- */
 
-enum vxc_apart {
+enum vxc_subprocess_run {
     VXC_APART_DONE,
     VXC_APART_FAILED, /* it ended by a signal, or there was no process to be had */
     VXC_APART_HANGS,  /* it was left alone, and ends when it can */
@@ -96,8 +96,8 @@ enum vxc_apart {
 
 /* Runs work(data, out) there, for at most so long; *got has what it wrote to `out`, the beginning
  * when it did not end. The work ends early when vxc_apart_is_over() says so. */
-enum vxc_apart vxc_apart(void (*work)(void *data, FILE *out), void *data, unsigned patience_ms,
-                         struct vxc_buffer *got);
+enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
+                                           unsigned patience_ms, struct vxc_buffer *got);
 bool vxc_apart_is_over(void);
 
 /* A line "name: value" or "name value" of a file below /proc; false when there is none. */

@@ -167,7 +167,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
     char path[PATH_MAX + 16];
     struct vxc_buffer got = {0};
     struct figures f = {0};
-    const enum vxc_apart end = vxc_apart(measure, d, d->patience_ms, &got);
+    const enum vxc_subprocess_run end = vxc_subprocess_run(measure, d, d->patience_ms, &got);
 
     if (end == VXC_APART_FAILED) {
         (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data);

@@ -96,8 +96,8 @@ static bool ends_within(pid_t pid, unsigned patience_ms, int *status)
     return true;
 }
 
-enum vxc_apart vxc_apart(void (*work)(void *data, FILE *out), void *data, unsigned patience_ms,
-                         struct vxc_buffer *got)
+enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
+                                           unsigned patience_ms, struct vxc_buffer *got)
 {
     const pid_t parent = getpid();
     int status = 0;

@@ -359,9 +359,9 @@ static int write_all(struct provision *p, const struct vxc_cli *cli)
         if (rv != 0) {
             return rv;
         }
-        vxc_cli_say(cli, "%s the Secret %s", exists ? "updated" : "created", name);
+        vxc_cli_print_message(cli, "%s the Secret %s", exists ? "updated" : "created", name);
     }
-    vxc_cli_say(cli, "the Secrets are up to date");
+    vxc_cli_print_message(cli, "the Secrets are up to date");
     return 0;
 }
 

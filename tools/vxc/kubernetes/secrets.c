@@ -116,7 +116,7 @@ bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_
         (void)vxc_error_prefix(err, "--timeout allows no further attempt");
         return false;
     }
-    vxc_cli_say(s->cli, "%s; retrying in %d ms", err->text, (int)pause_ms);
+    vxc_cli_print_message(s->cli, "%s; retrying in %d ms", err->text, (int)pause_ms);
     (void)poll(NULL, 0, (int)pause_ms); /* a shorter pause is harmless */
     return true;
 }

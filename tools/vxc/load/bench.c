@@ -133,8 +133,9 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
     }
     options->fill = rv == 0 && !right;
     if (options->fill) {
-        vxc_cli_say(cli, "filling map bench with %" PRIu64 " keys of %" PRIu32 " bytes (not timed)",
-                    keys, options->value_size);
+        vxc_cli_print_message(
+            cli, "filling map bench with %" PRIu64 " keys of %" PRIu32 " bytes (not timed)", keys,
+            options->value_size);
     }
     return rv;
 }
@@ -143,7 +144,7 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
 
 static void on_second(void *data, uint64_t second, uint64_t successes)
 {
-    vxc_cli_say(data, "second %" PRIu64 ": %" PRIu64 " operations", second, successes);
+    vxc_cli_print_message(data, "second %" PRIu64 ": %" PRIu64 " operations", second, successes);
 }
 
 static void put_double(struct vxc_cli *cli, double number, int digits)

@@ -382,7 +382,7 @@ int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events)
         c->stage = l->tls == NULL ? c->stage : STAGE_SHAKING;
     }
     if (c->stage == STAGE_SHAKING) {
-        rv = vxc_load_tls_shake(l, c);
+        rv = vxc_load_tls_handshake(l, c);
         rv = rv == VXC_OK ? send_hello(l, c) : rv == VXC_EBUSY ? VXC_OK : rv;
     } else if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
         rv = read_conn(l, c);

@@ -97,7 +97,7 @@ int vxc_load_tls_open(struct load *l); /* VXC_EINVAL, VXC_ENOMEM */
 void vxc_load_tls_close(struct load *l);
 int vxc_load_tls_begin(struct load *l, struct load_conn *c); /* VXC_ENOMEM */
 /* 0: the handshake is done; VXC_EBUSY: more has to come. */
-int vxc_load_tls_shake(struct load *l, struct load_conn *c);
+int vxc_load_tls_handshake(struct load *l, struct load_conn *c);
 /* Seals what is to leave, unless much that is sealed still waits. Nothing without TLS. */
 int vxc_load_tls_seal(struct load *l, struct load_conn *c);
 

@@ -35,7 +35,7 @@ int vxc_load_tls_begin(struct load *l, struct load_conn *c)
     return vxc_tls_stream_create(l->tls, name, &c->tls, l->err);
 }
 
-int vxc_load_tls_shake(struct load *l, struct load_conn *c)
+int vxc_load_tls_handshake(struct load *l, struct load_conn *c)
 {
     const ssize_t got = recv(c->fd, l->sealed, VXC_LOAD_READ_SIZE, 0);
     struct vxc_slice in = vxc_slice(l->sealed, got < 0 ? 0 : (size_t)got);
@@ -44,7 +44,7 @@ int vxc_load_tls_shake(struct load *l, struct load_conn *c)
         return vxc_error_set(l->err, VXC_ECLOSED, "connection %u: %s", c->index,
                              got == 0 ? "closed by the server" : strerror(errno));
     }
-    return vxc_tls_shake(c->tls, &in, &c->sealed, l->err);
+    return vxc_tls_handshake(c->tls, &in, &c->sealed, l->err);
 }
 
 int vxc_load_tls_seal(struct load *l, struct load_conn *c)

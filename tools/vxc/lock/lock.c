@@ -70,7 +70,7 @@ static bool on_lock(struct vxc_cli *cli, void *now_ms, struct vxc_bytes first,
         return false;
     }
     if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(second), &m) != VXC_OK) {
-        vxc_cli_say(cli, "skipped a lock record that this version cannot read");
+        vxc_cli_print_message(cli, "skipped a lock record that this version cannot read");
         return false;
     }
     put_lock(&cli->out, first, &m.lock_info);
@@ -232,8 +232,8 @@ static int run_acquire(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    vxc_cli_say(cli, "acquired the lock; it expires in %u ms unless it is released earlier",
-                wait.lease_ms);
+    vxc_cli_print_message(
+        cli, "acquired the lock; it expires in %u ms unless it is released earlier", wait.lease_ms);
     return put_handle(cli, wait.token);
 }
 
@@ -280,8 +280,8 @@ static int run_release(struct vxc_cli *cli)
     session.next_sequence = numbers[1];
     rv = vxc_client_session_resume(cli->client, &session);
     if (rv == VXC_ESESSION) {
-        vxc_cli_say(cli,
-                    "the lock is no longer held: its lease has expired or it was already released");
+        vxc_cli_print_message(
+            cli, "the lock is no longer held: its lease has expired or it was already released");
         return VXC_EXIT_FALSE;
     }
     if (rv != VXC_OK) {

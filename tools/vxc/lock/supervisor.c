@@ -224,7 +224,7 @@ static void judge(struct keeper *k, uint64_t now_ms)
         struct vxc_descendants left;
         k->left_behind = true;
         if (vxc_descendants_signal(getpid(), 0, NULL, &left) && left.told > 0) {
-            vxc_cli_say(
+            vxc_cli_print_message(
                 k->cli,
                 "%s: the command has exited; terminating the processes that it left running (%zu)",
                 k->cli->doing, left.told);
@@ -412,8 +412,8 @@ static int hold(struct keeper *k, struct vxc_lock_wait *wait, int gate, int *sig
         rv = run_guarded(k, wait, gate, signals);
     }
     if (cli->client != NULL && vxc_client_session_close(cli->client) != VXC_OK) {
-        vxc_cli_say(cli, "%s: cannot release the lock; its lease expires within %u ms", cli->doing,
-                    wait->lease_ms);
+        vxc_cli_print_message(cli, "%s: cannot release the lock; its lease expires within %u ms",
+                              cli->doing, wait->lease_ms);
     }
     return rv;
 }

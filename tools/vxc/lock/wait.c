@@ -47,8 +47,8 @@ static void on_queued(void *data, const struct vxc_notice *notice)
     const struct vxc_cli *cli = data;
 
     if (notice->type == VXC_NOTICE_LOCK_QUEUED) {
-        vxc_cli_say(cli, "%s: waiting for the lock, at position %lld in the queue", cli->doing,
-                    (long long)notice->number);
+        vxc_cli_print_message(cli, "%s: waiting for the lock, at position %lld in the queue",
+                              cli->doing, (long long)notice->number);
     }
 }
 

@@ -99,7 +99,7 @@ struct habits {
 static struct habits habits_of(struct vxc_cli *cli)
 {
     /* Not the primary's advertised address, which may lead elsewhere from here. */
-    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    json_t *status = vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
     const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
     struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
@@ -123,7 +123,8 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
     const bool named = dir != NULL && dir[0] != '\0';
 
     if (!named) {
-        vxc_cli_say(cli, "\"certs/node\" must be a copy of the other members' --tls directory");
+        vxc_cli_print_message(
+            cli, "\"certs/node\" must be a copy of the other members' --tls directory");
     }
     return vxc_start_put_option(out, "tls", named ? dir : "certs/node");
 }
@@ -143,8 +144,8 @@ static int put_site(struct vxc_cli *cli, const struct vxc_members *members, stru
         if (is_voter && topology.voting_sites == 1 && primary != NULL) {
             site = primary->site;
         } else {
-            vxc_cli_say(cli,
-                        "this cluster uses sites: make sure that vxcd is started with --site SITE");
+            vxc_cli_print_message(
+                cli, "this cluster uses sites: make sure that vxcd is started with --site SITE");
         }
     }
     return site == NULL ? 0 : vxc_start_put_option(out, "site", site);
@@ -177,16 +178,18 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     rv = rv != 0 ? rv : vxc_start_put_option(out, "port", node->endpoint.port);
     rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)places.data);
     if (rv == 0 && off_loopback && !exposed) {
-        vxc_cli_say(cli,
-                    "the existing members use the loopback address %s, which other machines cannot "
-                    "reach: restart them with --host or --advertise first",
-                    (const char *)places.data);
+        vxc_cli_print_message(
+            cli,
+            "the existing members use the loopback address %s, which other machines cannot "
+            "reach: restart them with --host or --advertise first",
+            (const char *)places.data);
     }
     if (rv == 0 && (off_loopback || exposed || habits.secret)) {
         const bool named = secret != NULL && secret[0] != '\0';
         rv = vxc_start_put_option(out, "secret-file", named ? secret : "secret");
         if (!named) {
-            vxc_cli_say(cli, "\"secret\" must be a copy of the other members' --secret-file");
+            vxc_cli_print_message(cli,
+                                  "\"secret\" must be a copy of the other members' --secret-file");
         }
     }
     if (rv == 0 && habits.require_auth) {
@@ -250,7 +253,7 @@ struct joining {
  * state. */
 static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *address)
 {
-    json_t *status = j->bar.shown ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
+    json_t *status = j->bar.shown ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
     const json_t *image = json_object_get(status, "image");
     const uint64_t done = vxc_status_number(image, "fetched_bytes");
     const uint64_t total = vxc_status_number(image, "fetched_of_bytes");
@@ -355,8 +358,8 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
         }
         if (rv == VXC_OK) {
             vxc_bar_clear(&j->bar);
-            vxc_cli_say(cli, "node %" PRIu64 " has caught up and is a %s", j->id,
-                        standby ? "standby" : "voter");
+            vxc_cli_print_message(cli, "node %" PRIu64 " has caught up and is a %s", j->id,
+                                  standby ? "standby" : "voter");
             return VXC_EXIT_DONE;
         }
         if (rv != VXC_EBUSY && rv != VXC_ENOTPRIMARY && rv != VXC_ETIMEOUT) {
@@ -369,12 +372,12 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
         }
         vxc_bar_clear(&j->bar);
         if (standby) {
-            vxc_cli_say(cli,
-                        "node %" PRIu64
-                        " remains a standby; to follow its progress, run: vxc member list",
-                        j->id);
+            vxc_cli_print_message(
+                cli,
+                "node %" PRIu64 " remains a standby; to follow its progress, run: vxc member list",
+                j->id);
         } else {
-            vxc_cli_say(
+            vxc_cli_print_message(
                 cli,
                 "node %" PRIu64
                 " remains a standby; to make it a voter later, run: vxc member promote %" PRIu64,
@@ -401,10 +404,11 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
     }
     j.give_up_ms = vxc_cli_has(cli, VXC_OPTION_WAIT) ? vxc_clock_now_ms() + wait_ms : UINT64_MAX;
     vxc_bar_init(&j.bar, cli);
-    vxc_cli_say(cli, "node %" PRIu64 " is a standby: start it with this command%s", id,
-                vxc_cli_has(cli, VXC_OPTION_STANDBY)
-                    ? ""
-                    : "; it becomes a voter when it has caught up (Ctrl-C leaves it a standby)");
+    vxc_cli_print_message(
+        cli, "node %" PRIu64 " is a standby: start it with this command%s", id,
+        vxc_cli_has(cli, VXC_OPTION_STANDBY)
+            ? ""
+            : "; it becomes a voter when it has caught up (Ctrl-C leaves it a standby)");
     rv = see_through(cli, &j);
     (void)close(j.signals); /* the signals stay blocked: the run ends here */
     return rv;
@@ -438,12 +442,12 @@ static int check_place(struct vxc_cli *cli, const char *address)
         return rv; /* if nobody answers, the change says why */
     }
     rv = check_is_reached(cli, address, &members);
-    there = rv == 0 ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
+    there = rv == 0 ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
     if (there == NULL) {
         return rv;
     }
     id = vxc_status_number(there, "node_id");
-    ours = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    ours = vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     if (vxc_members_find(&members, id) != NULL &&
         json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
         rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,

@@ -229,8 +229,8 @@ static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
 static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
 {
     struct survey s = {.own = NULL};
-    int rv =
-        vxc_census_explore(cli, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS), &s.census, NULL, NULL);
+    int rv = vxc_poll_once_discover(cli, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS),
+                                    &s.census, NULL, NULL);
 
     for (size_t i = 0; i < s.census.count; i++) {
         if (vxc_status_poll_is_endpoint(&s.census, s.census.rows[i].address)) {
@@ -267,7 +267,7 @@ static int await_turn(struct vxc_cli *cli, uint64_t wait_ms, int signals)
             return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "still waiting for %s", w.reason);
         }
         if (strcmp(reported, w.reason) != 0) {
-            vxc_cli_say(cli, "waiting for %s", w.reason);
+            vxc_cli_print_message(cli, "waiting for %s", w.reason);
             memcpy(reported, w.reason, sizeof reported);
         }
         const int number = pause_for_poll(cli, signals);

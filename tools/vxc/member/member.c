@@ -71,7 +71,8 @@ static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uin
 void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
-    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), VXC_CENSUS_MS, NULL);
+    json_t *status =
+        vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), VXC_STATUS_POLL_MS, NULL);
     const uint64_t election_ms = vxc_status_election_ms(status);
     /* Beyond this, a member that is still in doubt is running but lags. */
     const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
@@ -261,9 +262,9 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     if (rv == 0) {
         vxc_cli_show_done(cli, &reply);
         if (voter) {
-            vxc_cli_say(cli, "%s node %" PRIu64 "; before: %s; now: %s",
-                        removes ? "removed" : "demoted", request.id, say_strength(&now, before),
-                        say_strength(&then, after));
+            vxc_cli_print_message(cli, "%s node %" PRIu64 "; before: %s; now: %s",
+                                  removes ? "removed" : "demoted", request.id,
+                                  say_strength(&now, before), say_strength(&then, after));
         }
     }
     return rv;
@@ -311,13 +312,13 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
     struct vxc_diagnosis diagnosis;
     struct vxc_topology topology;
     size_t count = 5;
-    const int rv = is_table ? vxc_census_take(cli, members, &census) : 0;
+    const int rv = is_table ? vxc_poll_once(cli, members, &census) : 0;
 
     if (rv != 0) {
         vxc_status_poll_free(&census);
         return rv;
     }
-    vxc_census_diagnose(&census, &diagnosis);
+    vxc_poll_once_diagnose(&census, &diagnosis);
     vxc_topology_of_members(members, &topology);
     const bool has_sites =
         vxc_topology_has_sites(&topology) || (!is_table && cli->out.mode != VXC_OUT_RAW);

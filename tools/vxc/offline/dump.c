@@ -107,7 +107,8 @@ static int run_dump(struct vxc_cli *cli)
 
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* entering it would create it */
     if (filter.name != NULL && vxc_cli_has(cli, VXC_OPTION_LOG)) {
-        vxc_cli_say(cli, "--namespace is ignored: dump --log is not limited to a namespace");
+        vxc_cli_print_message(cli,
+                              "--namespace is ignored: dump --log is not limited to a namespace");
         filter.name = NULL;
     }
     if (filter.name == NULL || strcmp(filter.name, "*") == 0) {
@@ -118,7 +119,7 @@ static int run_dump(struct vxc_cli *cli)
     rv = filter.text == NULL ? vxc_cli_fail_code(cli, VXC_ENOMEM, "") : dump(cli, &filter);
     vxc_free(filter.text);
     if (rv == 0 && !filter.is_found) {
-        vxc_cli_say(cli, "no such namespace (see vxc namespace list)");
+        vxc_cli_print_message(cli, "no such namespace (see vxc namespace list)");
     }
     return rv;
 }

@@ -199,7 +199,7 @@ static int try_open_and_replay(struct offline *o)
 
     rv = rv != VXC_OK ? rv : check_no_installation(o);
     rv = rv != VXC_OK ? rv : open_log(o);
-    o->waits = rv == VXC_OK && vxc_beginning_waiting(o->data) == vxc_log_last_index(o->log) &&
+    o->waits = rv == VXC_OK && vxc_restore_entry_waiting(o->data) == vxc_log_last_index(o->log) &&
                vxc_log_last_index(o->log) > 0;
     if (rv == VXC_OK && vxc_log_last_index(o->log) > vxc_fsm_applied_index(o->fsm) &&
         vxc_log_first_index(o->log) > vxc_fsm_applied_index(o->fsm) + 1) {

@@ -314,7 +314,7 @@ static void open_history(struct vxc_line *line)
     (void)history(line->history, &event, H_SETUNIQUE, 1);
     line->file = vxc_history_open(recall, line, &failed);
     if (failed != 0) {
-        vxc_cli_say(line->cli, "the history will not be saved: %s", strerror(failed));
+        vxc_cli_print_message(line->cli, "the history will not be saved: %s", strerror(failed));
     }
 }
 

@@ -226,7 +226,7 @@ static bool turn(struct shell *sh)
 
 static int run_typed(struct shell *sh)
 {
-    vxc_cli_say(sh->cli, "type help for a list of commands; Tab completes, Ctrl-D exits");
+    vxc_cli_print_message(sh->cli, "type help for a list of commands; Tab completes, Ctrl-D exits");
     while (turn(sh)) {
         const int number = vxc_worker_signal();
         if (number == SIGTERM || number == SIGHUP) {
@@ -253,12 +253,12 @@ static int run_script(struct shell *sh)
         }
         first = first == 0 ? sh->status : first;
         if (!sh->goes_on || sh->status > VXC_EXIT_SIGNAL) {
-            vxc_cli_say(sh->cli, "%s, line %lu: exit status %d; stopping the script",
-                        sh->script_name, sh->line_number, sh->status);
+            vxc_cli_print_message(sh->cli, "%s, line %lu: exit status %d; stopping the script",
+                                  sh->script_name, sh->line_number, sh->status);
             return sh->status;
         }
-        vxc_cli_say(sh->cli, "%s, line %lu: exit status %d", sh->script_name, sh->line_number,
-                    sh->status);
+        vxc_cli_print_message(sh->cli, "%s, line %lu: exit status %d", sh->script_name,
+                              sh->line_number, sh->status);
         sh->status = 0;
     }
     return sh->ends ? sh->status : first;

@@ -42,7 +42,7 @@ static int refuse(const struct failover *f, const struct vxc_status_poll *census
                                 r->id);
         }
     }
-    vxc_census_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(census, &diagnosis);
     const struct vxc_site *site = vxc_topology_find(t, f->target);
     if (site == NULL) {
         vxc_topology_names(t, names);
@@ -244,14 +244,15 @@ static int fail_over(struct failover *f)
     rv = rv != 0 ? rv : send_request(f, false);
     if (rv == 0) {
         show_result(f, false);
-        vxc_cli_say(cli,
-                    "next steps (see docs/operators/sites.md, Failback):\n"
-                    "  stop the nodes of the previous site, and keep their data directories\n"
-                    "  list the lost writes there: vxc site lost-writes --data DIR --after %" PRIu64
-                    "\n  add them again with empty directories and new ids: vxc member add ADDRESS "
-                    "--standby --site SITE\n"
-                    "  with --discover, only start them; its list must include this site",
-                    f->call.failover.index);
+        vxc_cli_print_message(
+            cli,
+            "next steps (see docs/operators/sites.md, Failback):\n"
+            "  stop the nodes of the previous site, and keep their data directories\n"
+            "  list the lost writes there: vxc site lost-writes --data DIR --after %" PRIu64
+            "\n  add them again with empty directories and new ids: vxc member add ADDRESS "
+            "--standby --site SITE\n"
+            "  with --discover, only start them; its list must include this site",
+            f->call.failover.index);
     }
     return rv;
 }
@@ -266,7 +267,7 @@ int vxc_run_site_failover(struct vxc_cli *cli)
         rv = send_request(&f, true);
         if (rv == 0) {
             show_result(&f, true);
-            vxc_cli_say(cli, "this was a dry run; nothing was changed");
+            vxc_cli_print_message(cli, "this was a dry run; nothing was changed");
         }
     } else if (rv == 0) {
         rv = fail_over(&f);

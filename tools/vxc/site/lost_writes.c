@@ -36,8 +36,8 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
     const int rv =
         vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, code == VXC_OK ? fence.index : 0, index);
     if (rv == 0 && code == VXC_OK) {
-        vxc_cli_say(cli, "site %s started epoch %" PRIu64 " after index %" PRIu64, fence.site,
-                    fence.epoch, fence.index);
+        vxc_cli_print_message(cli, "site %s started epoch %" PRIu64 " after index %" PRIu64,
+                              fence.site, fence.epoch, fence.index);
         *term = *index == fence.index ? fence.term : 0;
     }
     return rv;
@@ -49,12 +49,13 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
     const bool is_shorter = log->last_index < index;
     const uint64_t own_term = is_shorter ? log->last_term : log->term_at_start;
 
-    vxc_cli_say(cli,
-                "%" PRIu64 " command%s after index %" PRIu64 "; this log ends at index %" PRIu64
-                " of term %" PRIu64,
-                log->count, log->count == 1 ? "" : "s", index, log->last_index, log->last_term);
+    vxc_cli_print_message(cli,
+                          "%" PRIu64 " command%s after index %" PRIu64
+                          "; this log ends at index %" PRIu64 " of term %" PRIu64,
+                          log->count, log->count == 1 ? "" : "s", index, log->last_index,
+                          log->last_term);
     if (log->count > 0) {
-        vxc_cli_say(cli, "the last ones may never have been committed or acknowledged");
+        vxc_cli_print_message(cli, "the last ones may never have been committed or acknowledged");
     }
     if (log->first_index > index + 1) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
@@ -75,8 +76,9 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
         vxc_cli_warn("this log ends before that index: either --after is too high, or the node was "
                      "behind the new site and only another node can have lost writes");
     } else {
-        vxc_cli_say(cli, "other nodes of the site may have more: use the log with the highest "
-                         "term, then the highest index");
+        vxc_cli_print_message(cli,
+                              "other nodes of the site may have more: use the log with the highest "
+                              "term, then the highest index");
     }
     return 0;
 }
@@ -85,11 +87,12 @@ static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
                         const struct vxc_log_listing *log, struct saved *saved)
 {
     (void)fflush(cli->out.file); /* the summary follows the list */
-    vxc_cli_say(cli,
-                "%" PRIu64 " command%s after index %" PRIu64 " in %s\n"
-                "the last ones may never have been committed or acknowledged; delete that "
-                "directory when you have reviewed them",
-                log->count, log->count == 1 ? "" : "s", index, path);
+    vxc_cli_print_message(
+        cli,
+        "%" PRIu64 " command%s after index %" PRIu64 " in %s\n"
+        "the last ones may never have been committed or acknowledged; delete that "
+        "directory when you have reviewed them",
+        log->count, log->count == 1 ? "" : "s", index, path);
     if (log->first_index > index + 1) {
         saved->status =
             vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,

@@ -50,20 +50,20 @@ static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *c
     return VXC_EXIT_UNREACHED;
 }
 
-int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census, vxc_census_done_cb is_done,
-                    const void *data)
+int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census,
+                    vxc_poll_once_done_cb is_done, const void *data)
 {
     const uint64_t timeout_ms =
-        vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_CENSUS_MS;
+        vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_STATUS_POLL_MS;
     struct vxc_diagnosis diagnosis;
     int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
 
     *census = (struct vxc_status_poll){.count = 0};
-    rv = rv != 0 ? rv : vxc_census_explore(cli, timeout_ms, census, is_done, data);
+    rv = rv != 0 ? rv : vxc_poll_once_discover(cli, timeout_ms, census, is_done, data);
     if (rv != 0) {
         return rv;
     }
-    vxc_census_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(census, &diagnosis);
     const struct vxc_finding *split = vxc_diagnosis_find(&diagnosis, "split_brain");
     if (split != NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,

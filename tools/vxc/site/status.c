@@ -85,7 +85,7 @@ static void show_line(struct vxc_cli *cli, const char *text)
     if (cli->out.mode == VXC_OUT_TABLE) {
         (void)fprintf(cli->out.file, "%s\n", text); /* checked by vxc_out_finish() */
     } else {
-        vxc_cli_say(cli, "%s", text);
+        vxc_cli_print_message(cli, "%s", text);
     }
 }
 
@@ -145,7 +145,7 @@ static int report(struct vxc_cli *cli, const struct vxc_status_poll *census)
     const struct vxc_status_poll_row *source = census->rows;
     int rv = 0;
 
-    vxc_census_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(census, &diagnosis);
     if (t->source == NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "the nodes stopped responding");
     }
@@ -169,7 +169,7 @@ int vxc_run_site_status(struct vxc_cli *cli)
     int rv = vxc_site_survey(cli, &census, NULL, NULL);
 
     /* The time spent waiting for unreachable nodes would otherwise count as lag. */
-    rv = rv != 0 ? rv : vxc_census_refresh(cli, &census);
+    rv = rv != 0 ? rv : vxc_poll_once_refresh(cli, &census);
     rv = rv != 0 ? rv : report(cli, &census);
     vxc_status_poll_free(&census);
     return rv;

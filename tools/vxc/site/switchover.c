@@ -71,10 +71,11 @@ static int prepare(struct switchover *s)
         const int status = vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
 
         if (status == VXC_EXIT_UNREACHED || status == VXC_EXIT_TIMEOUT) {
-            vxc_cli_say(cli,
-                        "nothing was changed: a switchover needs a primary; if the active site is "
-                        "lost, run: vxc site failover %s",
-                        s->target);
+            vxc_cli_print_message(
+                cli,
+                "nothing was changed: a switchover needs a primary; if the active site is "
+                "lost, run: vxc site failover %s",
+                s->target);
         }
         return status;
     }
@@ -152,8 +153,8 @@ static void take_step(struct switchover *s, uint64_t timeout_ms)
         if (s->steps++ == 0) {
             warn_of_fewer_voters(s);
         }
-        vxc_cli_say(s->cli, "step %" PRIu64 " of %" PRIu64 " is complete", s->steps,
-                    s->steps + (uint64_t)call->number);
+        vxc_cli_print_message(s->cli, "step %" PRIu64 " of %" PRIu64 " is complete", s->steps,
+                              s->steps + (uint64_t)call->number);
     } else if (call->err.code != VXC_OK) {
         s->may_have_changed = s->may_have_changed || call->err.code == VXC_EUNKNOWN ||
                               call->err.code == VXC_ETIMEOUT || call->err.code == VXC_ECANCELED;
@@ -227,8 +228,8 @@ static void show_result(const struct switchover *s)
     static const char *const columns[] = {"site", "steps", NULL};
     struct vxc_out *out = &s->cli->out;
 
-    vxc_cli_say(s->cli, "site %s is %s the active site", s->target,
-                s->may_have_changed ? "now" : "already");
+    vxc_cli_print_message(s->cli, "site %s is %s the active site", s->target,
+                          s->may_have_changed ? "now" : "already");
     if (out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL) {
         vxc_out_begin_single(out, columns);
         vxc_out_text(out, s->target);

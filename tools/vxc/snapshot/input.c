@@ -11,7 +11,7 @@ int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_sna
     if (strcmp(argument, "-") != 0) {
         return 0;
     }
-    input->name = VXC_IMAGE_STDIN_NAME;
+    input->name = VXC_SNAPSHOT_STDIN_NAME;
     if (isatty(STDIN_FILENO) == 1) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "%s is a terminal: redirect the snapshot with \"< FILE\", or pipe it "

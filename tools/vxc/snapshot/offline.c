@@ -182,7 +182,7 @@ static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
                  : vxc_offline_save_put(w, &trickle, at, vxc_slice(piece, count));
         at += count;
         if (rv == 0 &&
-            !w->bar.hooks.on_progress(w->bar.hooks.data, VXC_IMAGE_EXTRACTING, at, size)) {
+            !w->bar.hooks.on_progress(w->bar.hooks.data, VXC_SNAPSHOT_EXTRACTING, at, size)) {
             rv = vxc_error_set(&w->err, VXC_ECANCELED, "interrupted");
         }
     }
@@ -252,9 +252,9 @@ static int do_without_state(struct vxc_offline_save *w, int rv)
         vxc_log_first_index(w->log) != 1) {
         return vxc_error_prefix(&w->err, "%s/state", w->data);
     }
-    vxc_cli_say(w->cli,
-                "%s/state is corrupt; rebuilding the state from the Raft log, which is complete",
-                w->data);
+    vxc_cli_print_message(
+        w->cli, "%s/state is corrupt; rebuilding the state from the Raft log, which is complete",
+        w->data);
     return VXC_ENOTFOUND;
 }
 
@@ -307,13 +307,13 @@ static int read_directory(struct vxc_offline_save *w)
     }
     rv = vxc_offline_save_open_log(w, true);
     if (w->log != NULL && vxc_log_trailing_corruption(w->log) != NULL) {
-        vxc_cli_say(w->cli, "ignoring the retained Raft log: %s",
-                    vxc_log_trailing_corruption(w->log));
+        vxc_cli_print_message(w->cli, "ignoring the retained Raft log: %s",
+                              vxc_log_trailing_corruption(w->log));
     }
     if (rv == VXC_ECORRUPT) {
-        vxc_cli_say(w->cli,
-                    "to save the state without the latest writes, use a copy of %s without log/",
-                    w->data);
+        vxc_cli_print_message(
+            w->cli, "to save the state without the latest writes, use a copy of %s without log/",
+            w->data);
     }
     rv = rv != 0 ? rv : open_state(w);
     rv = rv != 0 ? rv : catch_up(w);
@@ -334,10 +334,10 @@ static int put(void *data, const void *bytes, size_t size, struct vxc_error *err
 }
 
 static int write_to_output(struct vxc_offline_save *w,
-                           const struct vxc_image_write_options *options)
+                           const struct vxc_snapshot_write_options *options)
 {
-    const int rv = vxc_image_stream(w->store, (struct vxc_image_sink){w, put}, options,
-                                    &w->bar.hooks, &w->info, &w->err);
+    const int rv = vxc_snapshot_stream(w->store, (struct vxc_snapshot_sink){w, put}, options,
+                                       &w->bar.hooks, &w->info, &w->err);
 
     return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, &w->bar.hooks, &w->err);
 }
@@ -345,14 +345,14 @@ static int write_to_output(struct vxc_offline_save *w,
 static int write_image(struct vxc_offline_save *w)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    struct vxc_image_write_options options = {.compression = w->compression,
-                                              .node_id = w->node_id,
-                                              .saved_at_us = clock->wall_us(clock->data)};
+    struct vxc_snapshot_write_options options = {.compression = w->compression,
+                                                 .node_id = w->node_id,
+                                                 .saved_at_us = clock->wall_us(clock->data)};
 
     memcpy(options.cluster_id, w->report.cluster_id, sizeof options.cluster_id);
-    return w->pipe.name != NULL
-               ? write_to_output(w, &options)
-               : vxc_image_write(w->store, w->output, &options, &w->bar.hooks, &w->info, &w->err);
+    return w->pipe.name != NULL ? write_to_output(w, &options)
+                                : vxc_snapshot_write(w->store, w->output, &options, &w->bar.hooks,
+                                                     &w->info, &w->err);
 }
 
 bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
@@ -374,26 +374,28 @@ static void say_what_it_has(const struct vxc_offline_save *w)
     struct vxc_configuration members;
 
     if (w->log == NULL) {
-        vxc_cli_say(w->cli,
-                    "%s has no Raft log: writes after entry %" PRIu64
-                    " are missing from the snapshot",
-                    w->data, w->info.applied_index);
+        vxc_cli_print_message(w->cli,
+                              "%s has no Raft log: writes after entry %" PRIu64
+                              " are missing from the snapshot",
+                              w->data, w->info.applied_index);
     } else if (vxc_log_last_index(w->log) < w->report.state_index) {
-        vxc_cli_say(w->cli,
-                    "the Raft log in %s is truncated: it ends at entry %" PRIu64
-                    ", which is older than the state",
-                    w->data, vxc_log_last_index(w->log));
+        vxc_cli_print_message(w->cli,
+                              "the Raft log in %s is truncated: it ends at entry %" PRIu64
+                              ", which is older than the state",
+                              w->data, vxc_log_last_index(w->log));
     }
     if (!vxc_offline_save_warn_fenced(w) &&
         vxc_configuration_decode(vxc_slice(w->info.configuration, w->info.configuration_size),
                                  &members) == 0 &&
         vxc_configuration_voters(&members) > 1) {
-        vxc_cli_say(w->cli,
-                    "the snapshot contains all of this node's entries, up to entry %" PRIu64
-                    " of term %" PRIu64 "; the last ones may not have been committed by a quorum",
-                    w->info.applied_index, w->info.applied_term);
-        vxc_cli_say(w->cli, "if other nodes survived, save a snapshot from each and restore the "
-                            "one with the highest term, then the highest entry");
+        vxc_cli_print_message(
+            w->cli,
+            "the snapshot contains all of this node's entries, up to entry %" PRIu64
+            " of term %" PRIu64 "; the last ones may not have been committed by a quorum",
+            w->info.applied_index, w->info.applied_term);
+        vxc_cli_print_message(w->cli,
+                              "if other nodes survived, save a snapshot from each and restore the "
+                              "one with the highest term, then the highest entry");
     }
 }
 
@@ -430,9 +432,9 @@ int vxc_offline_save_run(struct vxc_offline_save *w)
     rv = rv != 0 ? rv : write_image(w);
     vxc_progress_end(&w->bar);
     if (rv == 0) {
-        vxc_cli_say(cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                    w->pipe.name != NULL ? w->pipe.name : w->output, w->info.file_bytes,
-                    w->info.applied_index);
+        vxc_cli_print_message(cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
+                              w->pipe.name != NULL ? w->pipe.name : w->output, w->info.file_bytes,
+                              w->info.applied_index);
         w->show(w);
     } else if (w->pipe.name != NULL && rv == VXC_ECLOSED) {
         rv = vxc_cli_fail(cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", w->err.text);
@@ -443,7 +445,7 @@ int vxc_offline_save_run(struct vxc_offline_save *w)
     return rv;
 }
 
-int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression)
+int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_snapshot_codec compression)
 {
     return vxc_offline_save_run(&(struct vxc_offline_save){.cli = cli,
                                                            .output = cli->argv[0],

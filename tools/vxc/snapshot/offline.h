@@ -12,7 +12,7 @@ struct vxc_offline_save {
     /* Set by the command. */
     struct vxc_cli *cli;
     const char *output; /* the argument that names it */
-    enum vxc_image_compression compression;
+    enum vxc_snapshot_codec compression;
     /* Sets `store` and `report`. Returns 0, or a code with `err`. */
     int (*build)(struct vxc_offline_save *save);
     /* Prints the result, after the snapshot has been written. */
@@ -29,7 +29,7 @@ struct vxc_offline_save {
     bool is_in_place;    /* the store is the directory's own file */
     struct vxc_log *log; /* NULL = there is none */
     struct vxc_fsm_catch_up_report report;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_snapshot_pipe pipe;
     struct vxc_error err;
 };

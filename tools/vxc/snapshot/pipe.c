@@ -121,7 +121,7 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size
 }
 
 /* Bytes in the pipe's buffer have not arrived yet: the reader may exit without reading them. */
-static int drain(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *progress,
+static int drain(struct vxc_snapshot_pipe *p, const struct vxc_snapshot_progress *progress,
                  struct vxc_error *err)
 {
     struct pollfd fd = {.fd = p->fd};
@@ -135,7 +135,7 @@ static int drain(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *p
             errno = EPIPE;
             return failed(p, err);
         }
-        if (!progress->on_progress(progress->data, VXC_IMAGE_FETCHING, arrived, p->written)) {
+        if (!progress->on_progress(progress->data, VXC_SNAPSHOT_FETCHING, arrived, p->written)) {
             return vxc_error_set(err, VXC_ECANCELED, "interrupted");
         }
         (void)poll(&fd, 1, DRAIN_MS); /* POLLERR: no reader is left */
@@ -143,7 +143,7 @@ static int drain(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *p
     return 0;
 }
 
-int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *progress,
+int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const struct vxc_snapshot_progress *progress,
                           struct vxc_error *err)
 {
     /* a pipe has nothing to flush */

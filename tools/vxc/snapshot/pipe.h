@@ -25,8 +25,8 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *pipe, const void *bytes, s
                             bool (*on_wait)(void *data), void *data, struct vxc_error *err);
 /* Call when all is written. Flushes a file, and waits until the reader has emptied a pipe.
  * VXC_ECLOSED, VXC_ECANCELED, VXC_EIO, VXC_ENOSPC. */
-int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe, const struct vxc_image_progress *progress,
-                          struct vxc_error *err);
+int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
+                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *pipe);
 
 #endif

@@ -101,27 +101,28 @@ static int open_backup(struct vxc_offline_save *s, struct job *job)
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_disk_trickle trickle = {0};
     struct vxc_verify_report report;
-    struct vxc_image_reader reader;
+    struct vxc_snapshot_reader reader;
     struct vxc_slice raw;
     int rv = vxc_scratch_open(&s->scratch, NULL, &s->err);
 
-    rv = rv != 0 ? rv
-                 : vxc_image_reader_open_input(job->backup.path, &s->bar.hooks, &reader, &s->err);
+    rv = rv != 0
+             ? rv
+             : vxc_snapshot_reader_open_input(job->backup.path, &s->bar.hooks, &reader, &s->err);
     if (rv != 0) {
         return rv;
     }
     job->saved_unix_ms = (int64_t)(reader.info.saved_at_us / 1000);
-    for (uint64_t at = 0; rv == 0 && (rv = vxc_image_reader_next(&reader, &raw, &s->err)) == 0;
+    for (uint64_t at = 0; rv == 0 && (rv = vxc_snapshot_reader_next(&reader, &raw, &s->err)) == 0;
          at += raw.size) {
         rv = vxc_offline_save_put(s, &trickle, at, raw);
         rv = rv != 0 ? rv
-                     : vxc_image_tell(&s->bar.hooks, VXC_IMAGE_EXTRACTING, reader.offset,
-                                      reader.file_size, &s->err);
+                     : vxc_snapshot_report_progress(&s->bar.hooks, VXC_SNAPSHOT_EXTRACTING,
+                                                    reader.offset, reader.file_size, &s->err);
     }
     if (reader.ended == VXC_ENOTFOUND) {
         rv = vxc_verify_descriptor(s->scratch.fd, job->backup.name, NULL, &report, &s->err);
     }
-    vxc_image_reader_close(&reader);
+    vxc_snapshot_reader_close(&reader);
     return rv != 0 ? rv : vxc_scratch_open_store(&s->scratch, &options, &s->store, &s->err);
 }
 
@@ -212,7 +213,7 @@ static int build(struct vxc_offline_save *s)
         return rv;
     }
     vxc_bar_clear(&s->bar.bar);
-    vxc_cli_say(
+    vxc_cli_print_message(
         s->cli,
         "the backup ends at index %" PRIu64 ", and the committed log at index %" PRIu64 " (%s)",
         replay->backup.index, replay->committed_index, time_text(job, replay->last_time_ms, time));
@@ -252,13 +253,14 @@ static void show(const struct vxc_offline_save *s)
     char time[VXC_TEXT_TIMESTAMP_SIZE];
 
     if (s->report.position != 0) {
-        vxc_cli_say(s->cli,
-                    "it also has the commands of entry %" PRIu64 " before position %" PRIu32,
-                    s->report.index + 1, s->report.position);
+        vxc_cli_print_message(
+            s->cli, "it also has the commands of entry %" PRIu64 " before position %" PRIu32,
+            s->report.index + 1, s->report.position);
     }
     if (job->has_clock) {
-        vxc_cli_say(s->cli, "its last entry was written at %s, or up to %.3f s earlier",
-                    time_text(job, s->report.time_ms, time), (double)uncertainty_ms(s, job) / 1000);
+        vxc_cli_print_message(s->cli, "its last entry was written at %s, or up to %.3f s earlier",
+                              time_text(job, s->report.time_ms, time),
+                              (double)uncertainty_ms(s, job) / 1000);
     }
     (void)vxc_offline_save_warn_fenced(s);
     if (wants_json(s->cli)) {

@@ -31,14 +31,14 @@ struct restore {
 
 /* ---- output ---- */
 
-static const char *id_text(const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE],
+static const char *id_text(const uint8_t id[VXC_SNAPSHOT_CLUSTER_ID_SIZE],
                            char text[VXC_CLUSTER_ID_TEXT_SIZE])
 {
     vxc_cluster_id_text(id, text);
     return text;
 }
 
-static void show_id(struct vxc_cli *cli, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
+static void show_id(struct vxc_cli *cli, const uint8_t id[VXC_SNAPSHOT_CLUSTER_ID_SIZE])
 {
     char text[VXC_CLUSTER_ID_TEXT_SIZE];
 
@@ -50,26 +50,28 @@ static void say_owner(const struct restore *r, const char *verb)
     const struct vxc_restore_target *t = &r->target;
 
     if (t->owner_source != NULL) {
-        vxc_cli_say(r->cli, "the files %s to %s (%s)", verb, t->owner, t->owner_source);
+        vxc_cli_print_message(r->cli, "the files %s to %s (%s)", verb, t->owner, t->owner_source);
     } else if (t->user == 0) {
-        vxc_cli_say(r->cli,
-                    "the files %s to root; if vxcd runs as another user, pass --owner USER or "
-                    "run: chown -R USER: %s",
-                    verb, t->data);
+        vxc_cli_print_message(
+            r->cli,
+            "the files %s to root; if vxcd runs as another user, pass --owner USER or "
+            "run: chown -R USER: %s",
+            verb, t->data);
     }
 }
 
 /* vxcd refuses the restored directory while the configuration pins the previous cluster. */
-static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
+static void say_pin(const struct restore *r, const uint8_t id[VXC_SNAPSHOT_CLUSTER_ID_SIZE])
 {
     const char *pinned = r->target.cluster_id;
     char text[VXC_CLUSTER_ID_TEXT_SIZE];
 
     if (pinned != NULL && strcasecmp(pinned, id_text(id, text)) != 0) {
-        vxc_cli_say(r->cli,
-                    "a restore creates a new cluster; before you start the node, change its "
-                    "configuration to: cluster-id = %s",
-                    text);
+        vxc_cli_print_message(
+            r->cli,
+            "a restore creates a new cluster; before you start the node, change its "
+            "configuration to: cluster-id = %s",
+            text);
     }
 }
 
@@ -111,13 +113,13 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
              : vxc_start_line(&line, t->data, t->node_id, list, state->has_users,
                               &secret_is_new)) == 0) {
         if (secret_is_new) {
-            vxc_cli_say(cli,
-                        "the members need a shared secret; create it once "
-                        "and copy it to every member: (umask 077; openssl rand -hex 32 >secret)");
+            vxc_cli_print_message(
+                cli, "the members need a shared secret; create it once "
+                     "and copy it to every member: (umask 077; openssl rand -hex 32 >secret)");
         }
-        vxc_cli_say(cli, "start it: %s", (const char *)line.data);
+        vxc_cli_print_message(cli, "start it: %s", (const char *)line.data);
         if (!vxc_cli_has(cli, VXC_OPTION_CONFIG)) {
-            vxc_cli_say(
+            vxc_cli_print_message(
                 cli, "a snapshot does not contain node options: %s",
                 state->has_users
                     ? "it has users, so the command has --require-auth, which you can omit "
@@ -128,18 +130,21 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
         }
     }
     if (state->format < VXC_FORMAT_LATEST) {
-        vxc_cli_say(cli,
-                    "the data has state format %u; to keep it readable by release %s, start vxcd "
-                    "with VERTX_CLUSTER_STATE_FORMAT=%u",
-                    state->format, vxc_format_oldest_release(state->format), state->format);
+        vxc_cli_print_message(
+            cli,
+            "the data has state format %u; to keep it readable by release %s, start vxcd "
+            "with VERTX_CLUSTER_STATE_FORMAT=%u",
+            state->format, vxc_format_oldest_release(state->format), state->format);
     }
     vxc_buffer_free(&line);
     if (list != NULL && strchr(list, ',') != NULL) {
-        vxc_cli_say(cli, "restore the same file with the same member list on every other member");
+        vxc_cli_print_message(
+            cli, "restore the same file with the same member list on every other member");
     }
     if (t->discover != NULL) {
-        vxc_cli_say(cli, "do not restore the other nodes: start them with empty data directories, "
-                         "and they join this one through discover");
+        vxc_cli_print_message(
+            cli, "do not restore the other nodes: start them with empty data directories, "
+                 "and they join this one through discover");
     }
 }
 
@@ -181,8 +186,8 @@ static void show(struct vxc_cli *cli, const struct vxc_restore_target *t,
     vxc_out_end(&cli->out);
 }
 
-static void show_plan(const struct restore *r, const struct vxc_image_info *info,
-                      const uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE], bool has_users)
+static void show_plan(const struct restore *r, const struct vxc_snapshot_metadata *info,
+                      const uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], bool has_users)
 {
     static const char *const columns[] = {"data",       "node",     "cluster_id", "from_cluster_id",
                                           "from_index", "saved_at", "members",    "owner",
@@ -208,11 +213,12 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
     vxc_out_text(&cli->out, t->owner);
     vxc_out_end_row(&cli->out);
     vxc_out_end(&cli->out);
-    vxc_cli_say(cli, "%s is intact: index %" PRIu64 ", saved at %s", r->input.name,
-                info->applied_index, saved_at);
-    vxc_cli_say(cli, "would create %s for node %" PRIu64 " of a new %s%s", t->data, t->node_id,
-                t->members != NULL ? "cluster with the members " : "single-node cluster",
-                t->members != NULL ? t->members : "");
+    vxc_cli_print_message(cli, "%s is intact: index %" PRIu64 ", saved at %s", r->input.name,
+                          info->applied_index, saved_at);
+    vxc_cli_print_message(cli, "would create %s for node %" PRIu64 " of a new %s%s", t->data,
+                          t->node_id,
+                          t->members != NULL ? "cluster with the members " : "single-node cluster",
+                          t->members != NULL ? t->members : "");
     say_owner(r, "would belong");
     if (has_known_id) {
         say_pin(r, cluster_id);
@@ -220,16 +226,16 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
     if (has_users) {
         warn_of_credentials();
     }
-    vxc_cli_say(cli, "dry run: nothing was changed");
+    vxc_cli_print_message(cli, "dry run: nothing was changed");
 }
 
 /* ---- the restore ---- */
 
 static bool on_progress(void *data, int step, uint64_t done, uint64_t total)
 {
-    const struct vxc_image_progress *bar = data;
+    const struct vxc_snapshot_progress *bar = data;
 
-    return bar->on_progress(bar->data, (enum vxc_image_step)step, done, total);
+    return bar->on_progress(bar->data, (enum vxc_snapshot_step)step, done, total);
 }
 
 static int fail(struct restore *r, int code)
@@ -237,15 +243,15 @@ static int fail(struct restore *r, int code)
     const int status = vxc_snapshot_fail(r->cli, &r->bar, code, &r->err);
 
     if (code == VXC_EEXISTS && vxc_cli_has(r->cli, VXC_OPTION_CONFIG)) {
-        vxc_cli_say(r->cli, "stop the node and move the contents of %s elsewhere first",
-                    r->target.data);
+        vxc_cli_print_message(r->cli, "stop the node and move the contents of %s elsewhere first",
+                              r->target.data);
     }
     return status;
 }
 
 /* A member runs without initial-cluster once its cluster exists. Restoring each member from such a
  * configuration would create one single-node cluster per member. */
-static int check_members(const struct restore *r, const struct vxc_image_info *info)
+static int check_members(const struct restore *r, const struct vxc_snapshot_metadata *info)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_configuration saved;
@@ -268,10 +274,11 @@ static int check_members(const struct restore *r, const struct vxc_image_info *i
             "cluster: list all members there, or only this node if that is intended",
             saved.count, r->cli->value[VXC_OPTION_CONFIG]);
     }
-    vxc_cli_say(r->cli,
-                "warning: the snapshot has %" PRIu32
-                " members, but without initial-cluster this node becomes a single-node cluster",
-                saved.count);
+    vxc_cli_print_message(
+        r->cli,
+        "warning: the snapshot has %" PRIu32
+        " members, but without initial-cluster this node becomes a single-node cluster",
+        saved.count);
     return 0;
 }
 
@@ -296,15 +303,15 @@ static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 /* Exits with the status that the restore would have, as far as that is known without writing. */
 static int dry_run(struct restore *r)
 {
-    uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
-    struct vxc_image_view view;
+    uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
+    struct vxc_snapshot_state view;
     bool has_users = false;
-    int rv = vxc_image_view_open(r->input.path, NULL, &r->bar.hooks, &view, &r->err);
-    const struct vxc_image_info info = view.info;
+    int rv = vxc_snapshot_state_open(r->input.path, NULL, &r->bar.hooks, &view, &r->err);
+    const struct vxc_snapshot_metadata info = view.info;
 
     vxc_progress_end(&r->bar);
     rv = rv != 0 ? rv : vxc_store_has_users(view.store, &has_users, &r->err);
-    vxc_image_view_close(&view);
+    vxc_snapshot_state_close(&view);
     rv = rv != 0 ? rv : vxc_restore_preview(&r->options, &info, cluster_id, &r->err);
     if (rv != 0) {
         return fail(r, rv);
@@ -314,12 +321,12 @@ static int dry_run(struct restore *r)
         return rv;
     }
     show_plan(r, &info, cluster_id, has_users);
-    rv = vxc_image_check_target(r->target.data, &r->err);
+    rv = vxc_snapshot_check_target(r->target.data, &r->err);
     rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
     return rv != 0 ? fail(r, rv) : 0;
 }
 
-static int restore_from(struct restore *r, struct vxc_image_reader *reader)
+static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_restore_report report;
@@ -347,8 +354,8 @@ static int restore_from(struct restore *r, struct vxc_image_reader *reader)
 
 static int restore(struct restore *r)
 {
-    struct vxc_image_reader reader;
-    int rv = vxc_image_reader_open_input(r->input.path, &r->bar.hooks, &reader, &r->err);
+    struct vxc_snapshot_reader reader;
+    int rv = vxc_snapshot_reader_open_input(r->input.path, &r->bar.hooks, &reader, &r->err);
 
     vxc_bar_clear(&r->bar.bar);
     if (rv != 0) {
@@ -361,7 +368,7 @@ static int restore(struct restore *r)
     } else {
         vxc_progress_end(&r->bar);
     }
-    vxc_image_reader_close(&reader);
+    vxc_snapshot_reader_close(&reader);
     return rv;
 }
 

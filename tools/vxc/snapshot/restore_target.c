@@ -123,11 +123,11 @@ static void show_trouble(void *data, bool is_fatal, const char *text)
     char line[2 * VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(line, sizeof line, "%s", text);
-    vxc_say_tame(line); /* it may quote the file */
+    vxc_async_output_tame(line); /* it may quote the file */
     if (is_fatal) {
         (void)vxc_cli_fail(r->cli, VXC_EXIT_USAGE, "%s", line);
     } else {
-        vxc_cli_say(r->cli, "warning: %s", line);
+        vxc_cli_print_message(r->cli, "warning: %s", line);
     }
 }
 

@@ -24,7 +24,7 @@ struct save {
     struct vxc_cli *cli;
     struct vxc_progress_bar bar;
     const char *path; /* NULL: to a stream */
-    struct vxc_aside aside;
+    struct vxc_atomic_file aside;
     struct vxc_snapshot_pipe pipe;
     struct vxc_download download;
     struct vxc_buffer piece, record; /* the values of the last read, and of any other request */
@@ -41,12 +41,12 @@ struct save {
 static int show_progress(struct save *s, struct vxc_error *err)
 {
     const struct vxc_snapshot_record *r = &s->download.snapshot;
-    const struct vxc_image_progress *bar = &s->bar.hooks;
-    const int step = r->step < VXC_IMAGE_CHECKING ? r->step : VXC_IMAGE_CHECKING;
+    const struct vxc_snapshot_progress *bar = &s->bar.hooks;
+    const int step = r->step < VXC_SNAPSHOT_CHECKING ? r->step : VXC_SNAPSHOT_CHECKING;
     const bool goes_on =
         r->ready
-            ? bar->on_progress(bar->data, VXC_IMAGE_FETCHING, s->download.offset, r->file_bytes)
-            : bar->on_progress(bar->data, (enum vxc_image_step)step,
+            ? bar->on_progress(bar->data, VXC_SNAPSHOT_FETCHING, s->download.offset, r->file_bytes)
+            : bar->on_progress(bar->data, (enum vxc_snapshot_step)step,
                                r->done < r->total ? r->done : r->total, r->total);
 
     return goes_on ? 0 : vxc_error_set(err, VXC_ECANCELED, "interrupted");
@@ -119,7 +119,7 @@ static int put(void *data, const void *bytes, size_t size, struct vxc_error *err
     struct save *s = data;
     struct vxc_error own = {0};
     const int rv = s->path != NULL
-                       ? vxc_aside_write(&s->aside, bytes, size, &own)
+                       ? vxc_atomic_file_write(&s->aside, bytes, size, &own)
                        : vxc_snapshot_pipe_write(&s->pipe, bytes, size, on_full_pipe, s, &own);
 
     if (rv != 0 && s->code == 0) {
@@ -130,13 +130,13 @@ static int put(void *data, const void *bytes, size_t size, struct vxc_error *err
     return s->code;
 }
 
-static int download(struct save *s, enum vxc_image_compression compression)
+static int download(struct save *s, enum vxc_snapshot_codec compression)
 {
     if (s->path != NULL) {
         int rv;
 
-        vxc_aside_close(&s->aside);
-        rv = vxc_aside_open_destination(&s->aside, s->path, &s->err);
+        vxc_atomic_file_close(&s->aside);
+        rv = vxc_atomic_file_open_destination(&s->aside, s->path, &s->err);
         s->local = rv != 0;
         if (rv != 0) {
             return rv;
@@ -147,7 +147,7 @@ static int download(struct save *s, enum vxc_image_compression compression)
 
 /* A snapshot ends with its connection. The save starts again unless it has written to a stream, or
  * has got no further than an earlier attempt for the whole timeout. */
-static int download_with_restarts(struct save *s, enum vxc_image_compression compression)
+static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compression)
 {
     uint64_t farthest = 0;
     uint64_t advanced_ms = 0;
@@ -165,7 +165,8 @@ static int download_with_restarts(struct save *s, enum vxc_image_compression com
         }
         s->code = 0;
         vxc_bar_clear(&s->bar.bar);
-        vxc_cli_say(s->cli, "the connection to the node was lost; starting the snapshot again");
+        vxc_cli_print_message(s->cli,
+                              "the connection to the node was lost; starting the snapshot again");
     }
 }
 
@@ -194,31 +195,32 @@ static int fail(struct save *s)
     }
     rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
     if (rv == VXC_EXIT_UNREACHED) {
-        vxc_cli_say(s->cli, "if the node is stopped or its cluster has permanently lost quorum, "
-                            "save from its files with --data DIR");
+        vxc_cli_print_message(s->cli,
+                              "if the node is stopped or its cluster has permanently lost quorum, "
+                              "save from its files with --data DIR");
     }
     return rv;
 }
 
-static int save(struct save *s, enum vxc_image_compression compression)
+static int save(struct save *s, enum vxc_snapshot_codec compression)
 {
     int rv;
 
-    vxc_thread_stand_back(); /* on the machine of a node, its clients come first */
+    vxc_thread_lower_priority(); /* on the machine of a node, its clients come first */
     s->download = (struct vxc_download){.data = s, .call = call, .put = put, .pause = on_pause};
     s->code = download_with_restarts(s, compression);
     if (s->code == 0) {
         s->local = true;
         s->code = s->path != NULL
-                      ? vxc_image_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
+                      ? vxc_snapshot_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
                       : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
     }
-    vxc_aside_close(&s->aside);
+    vxc_atomic_file_close(&s->aside);
     vxc_progress_end(&s->bar);
     if (s->code == 0) {
-        vxc_cli_say(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                    s->path == NULL ? s->pipe.name : s->path, s->download.offset,
-                    s->download.snapshot.index);
+        vxc_cli_print_message(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
+                              s->path == NULL ? s->pipe.name : s->path, s->download.offset,
+                              s->download.snapshot.index);
     }
     rv = s->code == 0 ? VXC_EXIT_DONE : fail(s);
     if (s->code != 0 ||
@@ -233,7 +235,7 @@ static int save(struct save *s, enum vxc_image_compression compression)
 
 int vxc_run_snapshot_save(struct vxc_cli *cli)
 {
-    enum vxc_image_compression compression;
+    enum vxc_snapshot_codec compression;
     struct save s = {.cli = cli, .path = cli->argv[0], .aside = {.fd = -1}};
     int rv = vxc_snapshot_compression(cli, &compression);
 

@@ -22,7 +22,7 @@ static void hex(const uint8_t *bytes, size_t size, char *out)
     }
 }
 
-json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *path)
+json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const char *path)
 {
     struct vxc_configuration configuration = {.count = 0};
     json_t *all = json_object();
@@ -41,8 +41,8 @@ json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *pat
     (void)json_object_set_new(all, "node", NUMBER(info->node_id));
     (void)json_object_set_new(all, "format", NUMBER(info->version));
     (void)json_object_set_new(all, "compression",
-                              json_string(vxc_image_compression_name(info->compression)));
-    (void)json_object_set_new(all, "rows", NUMBER(vxc_image_rows(info)));
+                              json_string(vxc_snapshot_codec_name(info->compression)));
+    (void)json_object_set_new(all, "rows", NUMBER(vxc_snapshot_rows(info)));
     (void)json_object_set_new(all, "state_bytes", NUMBER(info->raw_bytes));
     (void)json_object_set_new(all, "file_bytes", NUMBER(info->file_bytes));
     (void)json_object_set_new(all, "chunks", NUMBER(info->chunks));
@@ -257,7 +257,7 @@ int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_e
 
     for (size_t i = 0; rv == VXC_OK && i < 3; i++) {
         largest.db = databases[i];
-        rv = vxc_image_each_object(store, largest.db, &largest, note_object, err);
+        rv = vxc_snapshot_each_object(store, largest.db, &largest, note_object, err);
         (void)json_object_set_new(all, vxc_database_name(largest.db),
                                   json_integer((json_int_t)largest.objects[largest.db]));
     }

@@ -36,11 +36,11 @@ int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, i
     return vxc_cli_fail(cli, status, "%s", err->text[0] != '\0' ? err->text : vxc_strerror(code));
 }
 
-int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compression *compression)
+int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression)
 {
     const char *word = cli->value[VXC_OPTION_COMPRESSION];
 
-    return vxc_image_compression_parse(word != NULL ? word : "lz4", compression) == 0
+    return vxc_snapshot_codec_parse(word != NULL ? word : "lz4", compression) == 0
                ? 0
                : vxc_cli_fail(cli, VXC_EXIT_USAGE,
                               "--compression \"%s\": expected lz4, zlib or none", word);
@@ -51,7 +51,7 @@ int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compressi
 static int run_verify(struct vxc_cli *cli)
 {
     struct vxc_progress_bar bar;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_snapshot_input input;
     struct vxc_error err = {0};
     int rv = vxc_snapshot_input(cli, cli->argv[0], &input);
@@ -60,7 +60,7 @@ static int run_verify(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_verify(input.path, NULL, &bar.hooks, &info, &err);
+    rv = vxc_snapshot_verify(input.path, NULL, &bar.hooks, &info, &err);
     vxc_progress_end(&bar);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err)
                         : vxc_snapshot_show(cli, vxc_snapshot_describe(&info, input.name));
@@ -82,7 +82,7 @@ static int name_namespaces(const struct vxc_cli *cli, struct vxc_store *store, c
 static int run_inspect(struct vxc_cli *cli)
 {
     struct vxc_progress_bar bar;
-    struct vxc_image_view view;
+    struct vxc_snapshot_state view;
     struct vxc_snapshot_input input;
     struct vxc_error err = {0};
     json_t *all;
@@ -92,7 +92,7 @@ static int run_inspect(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_view_open(input.path, NULL, &bar.hooks, &view, &err);
+    rv = vxc_snapshot_state_open(input.path, NULL, &bar.hooks, &view, &err);
     vxc_progress_end(&bar);
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
@@ -102,7 +102,7 @@ static int run_inspect(struct vxc_cli *cli)
     rv = rv != VXC_OK ? rv : vxc_snapshot_find_largest(view.store, all, &err);
     rv =
         rv != VXC_OK ? rv : name_namespaces(cli, view.store, json_object_get(all, "largest"), &err);
-    vxc_image_view_close(&view);
+    vxc_snapshot_state_close(&view);
     if (rv != VXC_OK) {
         json_decref(all);
         return vxc_snapshot_fail(cli, &bar, rv, &err);
@@ -115,7 +115,7 @@ static int run_inspect(struct vxc_cli *cli)
 static int run_extract(struct vxc_cli *cli)
 {
     struct vxc_progress_bar bar;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_snapshot_input input;
     struct vxc_error err = {0};
     int rv = vxc_snapshot_input(cli, cli->argv[0], &input);
@@ -124,15 +124,15 @@ static int run_extract(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_extract(input.path, cli->argv[1], &bar.hooks, &info, &err);
+    rv = vxc_snapshot_extract(input.path, cli->argv[1], &bar.hooks, &info, &err);
     vxc_progress_end(&bar);
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
-    vxc_cli_say(cli,
-                "%s/data.mdb: %" PRIu64 " bytes, index %" PRIu64
-                "; to inspect it, run: mdb_stat -a %s",
-                cli->argv[1], info.raw_bytes, info.applied_index, cli->argv[1]);
+    vxc_cli_print_message(cli,
+                          "%s/data.mdb: %" PRIu64 " bytes, index %" PRIu64
+                          "; to inspect it, run: mdb_stat -a %s",
+                          cli->argv[1], info.raw_bytes, info.applied_index, cli->argv[1]);
     return VXC_EXIT_DONE;
 }
 
@@ -155,7 +155,7 @@ static void show_namespace(struct vxc_cli *cli, const json_t *names, json_t *hea
     }
 }
 
-static void show_difference(void *data, const struct vxc_image_difference *d)
+static void show_difference(void *data, const struct vxc_snapshot_difference *d)
 {
     const struct diff *diff = data;
     struct vxc_cli *cli = diff->cli;
@@ -202,8 +202,8 @@ static int run_diff(struct vxc_cli *cli)
     static const char *const columns[] = {"type",  "name",    "namespace", "in",
                                           "added", "removed", "changed",   NULL};
     struct vxc_progress_bar bar;
-    struct vxc_image_view before = {.store = NULL};
-    struct vxc_image_view after = {.store = NULL};
+    struct vxc_snapshot_state before = {.store = NULL};
+    struct vxc_snapshot_state after = {.store = NULL};
     struct vxc_snapshot_input inputs[2];
     struct vxc_error err = {0};
     int rv = vxc_snapshot_input(cli, cli->argv[0], &inputs[0]);
@@ -213,9 +213,9 @@ static int run_diff(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_view_open(inputs[0].path, NULL, &bar.hooks, &before, &err);
+    rv = vxc_snapshot_state_open(inputs[0].path, NULL, &bar.hooks, &before, &err);
     if (rv == VXC_OK) {
-        rv = vxc_image_view_open(inputs[1].path, NULL, &bar.hooks, &after, &err);
+        rv = vxc_snapshot_state_open(inputs[1].path, NULL, &bar.hooks, &after, &err);
     }
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
@@ -224,22 +224,23 @@ static int run_diff(struct vxc_cli *cli)
     rv = rv != VXC_OK ? rv : vxc_snapshot_read_namespaces(after.store, diff.namespaces[1], &err);
     if (rv == VXC_OK) {
         if (memcmp(before.info.cluster_id, after.info.cluster_id, 16) != 0) {
-            vxc_cli_say(cli, "the two snapshots are from different clusters");
+            vxc_cli_print_message(cli, "the two snapshots are from different clusters");
         }
         vxc_out_begin(&cli->out, columns);
-        rv = vxc_image_diff(before.store, after.store, &diff, show_difference, &err);
+        rv = vxc_snapshot_diff(before.store, after.store, &diff, show_difference, &err);
         vxc_out_end(&cli->out);
     }
     json_decref(diff.namespaces[0]);
     json_decref(diff.namespaces[1]);
-    vxc_image_view_close(&before);
-    vxc_image_view_close(&after);
+    vxc_snapshot_state_close(&before);
+    vxc_snapshot_state_close(&after);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : VXC_EXIT_DONE;
 }
 
 /* ---- export ---- */
 
-int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view)
+int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
+                           struct vxc_snapshot_state *view)
 {
     struct vxc_progress_bar bar;
     struct vxc_snapshot_input input;
@@ -250,7 +251,7 @@ int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_view_open(input.path, NULL, &bar.hooks, view, &err);
+    rv = vxc_snapshot_state_open(input.path, NULL, &bar.hooks, view, &err);
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : 0;
@@ -301,7 +302,7 @@ static int run_export(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"database", "row", NULL};
     const struct vxc_progress_bar no_signal = {.signal_seen = 0};
-    struct vxc_image_view view;
+    struct vxc_snapshot_state view;
     struct vxc_error err = {0};
     uint64_t left;
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
@@ -317,7 +318,7 @@ static int run_export(struct vxc_cli *cli)
     if (rv == VXC_OK || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
-    vxc_image_view_close(&view);
+    vxc_snapshot_state_close(&view);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &no_signal, rv, &err) : VXC_EXIT_DONE;
 }
 

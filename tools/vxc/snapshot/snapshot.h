@@ -11,16 +11,17 @@ int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, i
                       const struct vxc_error *err);
 
 /* The value of --compression. Returns 0, or an exit status after a message. */
-int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_image_compression *compression);
+int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression);
 
 /* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
  * message. */
-int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view);
+int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
+                           struct vxc_snapshot_state *view);
 
 /* ---- which file (input.c) ---- */
 
 struct vxc_snapshot_input {
-    const char *path; /* for vxc_image_reader_open_input(); a stream can be read only once */
+    const char *path; /* for vxc_snapshot_reader_open_input(); a stream can be read only once */
     const char *name; /* for messages */
 };
 
@@ -30,7 +31,7 @@ int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_sna
 /* ---- what a file says (show.c) ---- */
 
 /* One object with all of it; lists are members. */
-json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *path);
+json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const char *path);
 /* Adds the state format and the oldest release that reads it. */
 int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err);
 /* Adds the numbers of objects and the largest of them. */
@@ -59,7 +60,7 @@ int vxc_run_snapshot_save(struct vxc_cli *cli);
 
 /* ---- save --data (offline.c) ---- */
 
-int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression);
+int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_snapshot_codec compression);
 
 /* ---- replay (replay.c) ---- */
 

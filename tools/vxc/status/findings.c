@@ -9,7 +9,7 @@
 static_assert(VXC_STATUS_POLL_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX,
               "every row is a node");
 
-void vxc_census_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *d)
+void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *d)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     /* A continuous census is shown as of its last poll, however long ago that was. */

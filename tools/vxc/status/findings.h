@@ -9,7 +9,7 @@ struct vxc_finding_text {
 };
 
 /* Row i of the census is node i of the diagnosis, which borrows from it. */
-void vxc_census_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *diagnosis);
+void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *diagnosis);
 
 /* "members 1, 3: CAUSE" */
 struct vxc_finding_text vxc_finding_text(const struct vxc_finding *finding);

@@ -104,8 +104,8 @@ static void complete_voter_flags(struct vxc_status *status, const struct vxc_mem
     }
 }
 
-int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
-                    struct vxc_status_poll *census)
+int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
+                  struct vxc_status_poll *census)
 {
     bool has_response = false;
 
@@ -116,7 +116,7 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     for (size_t i = 0; i < members->count; i++) {
         (void)vxc_status_poll_add(census, members->list[i].id, members->list[i].address);
     }
-    const int rv = poll_once(cli, census, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS));
+    const int rv = poll_once(cli, census, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS));
     for (size_t i = 0; i < census->count; i++) {
         has_response = has_response || census->rows[i].status != NULL;
         complete_voter_flags(census->rows[i].parsed, members);
@@ -124,7 +124,7 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
          r++) {
         if (r->err.code == VXC_EDENIED && has_response) {
-            vxc_cli_say(cli, "%s denies access: %s", r->address, r->err.text);
+            vxc_cli_print_message(cli, "%s denies access: %s", r->address, r->err.text);
         }
     }
     merge_aliases(census);
@@ -132,15 +132,15 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     return rv;
 }
 
-json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_census_response *response)
+json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
+                              struct vxc_poll_once_response *response)
 {
     struct vxc_status_poll census = {.endpoints = address};
     const struct vxc_status_poll_row *row = &census.rows[0];
 
     (void)poll_once(cli, &census, timeout_ms); /* a failure leaves the row without a status */
     if (response != NULL) {
-        *response = (struct vxc_census_response){.err = row->err, .cause = row->cause};
+        *response = (struct vxc_poll_once_response){.err = row->err, .cause = row->cause};
         response->parsed = row->parsed != NULL ? *row->parsed : response->parsed;
     }
     json_t *status = json_incref(row->status);
@@ -189,8 +189,8 @@ static int add_members(struct vxc_status_poll *census, struct vxc_status_poll_ro
     return rv;
 }
 
-int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
-                       vxc_census_done_cb is_done, const void *data)
+int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
+                           vxc_poll_once_done_cb is_done, const void *data)
 {
     bool done = false;
     int rv = VXC_OK;
@@ -224,7 +224,7 @@ static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
     return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;
 }
 
-int vxc_census_refresh(struct vxc_cli *cli, struct vxc_status_poll *census)
+int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *census)
 {
     for (int round = 0; round < REFRESH_ROUNDS; round++) {
         const uint64_t now_ms = vxc_clock_now_ms();

@@ -5,26 +5,27 @@
 #include "tools/inspect/status_poll.h"
 #include "tools/vxc/member/list.h"
 
-#define VXC_CENSUS_MS 2000u /* a node that has not responded by then is reported as unreachable */
+#define VXC_STATUS_POLL_MS                                                                         \
+    2000u /* a node that has not responded by then is reported as unreachable */
 
 /* Asks the members (none is fine: an older node has no list) and the endpoints of the run. The same
- * node is one row. Takes at most VXC_CENSUS_MS, or --timeout if that is less. Returns 0, or an exit
+ * node is one row. Takes at most VXC_STATUS_POLL_MS, or --timeout if that is less. Returns 0, or an exit
  * status after a message. */
-int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
-                    struct vxc_status_poll *census);
+int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
+                  struct vxc_status_poll *census);
 
 /* Polls the endpoints of the run, and each member as soon as a response names it, so an endpoint
  * that hangs delays nothing but the end. Stops early at a row for which `is_done` (may be NULL)
- * returns true. The nodes that responded stay connected. Returns like vxc_census_take(). */
-typedef bool (*vxc_census_done_cb)(const struct vxc_status_poll_row *row, const void *data);
-int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
-                       vxc_census_done_cb is_done, const void *data);
+ * returns true. The nodes that responded stay connected. Returns like vxc_poll_once(). */
+typedef bool (*vxc_poll_once_done_cb)(const struct vxc_status_poll_row *row, const void *data);
+int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
+                           vxc_poll_once_done_cb is_done, const void *data);
 
-/* After vxc_census_explore(), polls the nodes that responded again, so that each status is about
+/* After vxc_poll_once_discover(), polls the nodes that responded again, so that each status is about
  * one round trip old. */
-int vxc_census_refresh(struct vxc_cli *cli, struct vxc_status_poll *census);
+int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *census);
 
-struct vxc_census_response {
+struct vxc_poll_once_response {
     struct vxc_status parsed; /* valid if there is a status */
     struct vxc_error err;
     enum vxc_failure_cause cause;
@@ -32,7 +33,7 @@ struct vxc_census_response {
 
 /* The status of the node at this address, to be freed by json_decref(); NULL without an answer.
  * Then *response says why (may be NULL). */
-json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_census_response *response);
+json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
+                              struct vxc_poll_once_response *response);
 
 #endif

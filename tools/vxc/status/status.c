@@ -288,7 +288,7 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
     int rv;
 
     for (;;) {
-        rv = vxc_census_take(cli, members, census);
+        rv = vxc_poll_once(cli, members, census);
         if (rv != 0) {
             return rv;
         }
@@ -306,8 +306,8 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *c
 {
     for (size_t i = 0; i < census->count; i++) {
         if (census->rows[i].status == NULL) {
-            vxc_cli_say(cli, "%s is unreachable; its digest was not compared",
-                        census->rows[i].address);
+            vxc_cli_print_message(cli, "%s is unreachable; its digest was not compared",
+                                  census->rows[i].address);
         }
     }
     if (!c->reached) {
@@ -333,7 +333,7 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *c
         vxc_cli_warn("only one member has responded, so no digests were compared; list an endpoint "
                      "for every member");
     } else {
-        vxc_cli_say(cli, "all digests are equal at index %" PRIu64, c->index);
+        vxc_cli_print_message(cli, "all digests are equal at index %" PRIu64, c->index);
     }
     return VXC_EXIT_DONE;
 }
@@ -384,16 +384,16 @@ static int run_status(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    if (vxc_members_ask(cli, true, VXC_CENSUS_MS, &members) != VXC_OK) {
+    if (vxc_members_ask(cli, true, VXC_STATUS_POLL_MS, &members) != VXC_OK) {
         members.count = 0; /* an older node, or none any more: the endpoints are left */
     }
     rv = checkpoint ? await_checkpoint(cli, &members, &census, &c)
-                    : vxc_census_take(cli, &members, &census);
+                    : vxc_poll_once(cli, &members, &census);
     if (rv == 0 && checkpoint) {
         (void)json_object_set_new(status, "checkpoint", checkpoint_json(&c));
     }
     if (rv == 0) {
-        vxc_census_diagnose(&census, &diagnosis);
+        vxc_poll_once_diagnose(&census, &diagnosis);
         (void)json_object_set_new(status, "members", members_json(&census, &diagnosis));
         if (is_json) {
             (void)json_object_set_new(status, "findings",

@@ -73,7 +73,7 @@ bool vxc_progress_is_canceled(struct vxc_progress_bar *bar)
     return bar->signal_seen != 0;
 }
 
-static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     struct vxc_progress_bar *bar = data;
     const uint64_t now = now_ns();
@@ -94,7 +94,7 @@ int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar)
 {
     *bar = (struct vxc_progress_bar){.signal_seen = 0};
     vxc_bar_init(&bar->bar, cli);
-    bar->hooks = (struct vxc_image_progress){.data = bar, .on_progress = on_progress};
+    bar->hooks = (struct vxc_snapshot_progress){.data = bar, .on_progress = on_progress};
     (void)sigprocmask(SIG_BLOCK, NULL, &bar->mask_before);
     return vxc_cli_signals(cli, 0, &bar->signal_fd);
 }

@@ -22,12 +22,12 @@ void vxc_bar_draw(struct vxc_bar *bar, const char *step, double part, const char
 void vxc_bar_clear(struct vxc_bar *bar);
 
 struct vxc_progress_bar {
-    struct vxc_image_progress hooks; /* to be given to vxc_image_… */
+    struct vxc_snapshot_progress hooks; /* to be given to vxc_image_… */
     sigset_t mask_before;
     int signal_fd;
     int signal_seen; /* 0 = none */
     struct vxc_bar bar;
-    enum vxc_image_step step;
+    enum vxc_snapshot_step step;
     uint64_t began_ns; /* of the step */
     uint64_t drawn_ns;
 };

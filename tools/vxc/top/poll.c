@@ -166,7 +166,7 @@ static void settle(struct vxc_top_look *look)
             merge(census, i - 1);
         }
     }
-    vxc_census_diagnose(census, &look->diagnosis);
+    vxc_poll_once_diagnose(census, &look->diagnosis);
     const struct vxc_status_poll_row *row = source_row(look);
     const struct vxc_status *best = row == NULL ? NULL : row->parsed; /* rows move, but not this */
     const json_t *list = row == NULL ? NULL : json_object_get(row->status, "members");
@@ -189,7 +189,7 @@ void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints)
 {
     *look = (struct vxc_top_look){.census = {.endpoints = endpoints,
                                              .client_name = "vxc top",
-                                             .timeout_ms = VXC_CENSUS_MS,
+                                             .timeout_ms = VXC_STATUS_POLL_MS,
                                              .is_continuous = true,
                                              .free_data = free_history}};
     vxc_status_poll_add_endpoints(&look->census);
@@ -233,6 +233,6 @@ bool vxc_top_look_turn(struct vxc_top_look *look)
     if (has_news) {
         settle(look);
     }
-    vxc_census_diagnose(&look->census, &look->diagnosis);
+    vxc_poll_once_diagnose(&look->census, &look->diagnosis);
     return !vxc_status_poll_is_waiting(&look->census);
 }

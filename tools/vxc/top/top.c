@@ -106,7 +106,7 @@ static void look_once(struct top *t)
     bool signal, key;
 
     ask(t);
-    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_CENSUS_MS) {
+    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_STATUS_POLL_MS) {
         wait_for(t, 100, &signal, &key);
     }
 }
@@ -261,7 +261,8 @@ static int begin(struct top *t)
     }
     look_once(t); /* rates begin here: to connect was load too */
     if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
-        vxc_cli_say(t->cli, "cannot list sessions and locks: %s", vxc_top_lists_why(t->lists));
+        vxc_cli_print_message(t->cli, "cannot list sessions and locks: %s",
+                              vxc_top_lists_why(t->lists));
     }
     return 0;
 }

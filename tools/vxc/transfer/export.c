@@ -51,7 +51,8 @@ static int on_object(void *data, const struct vxc_source_row *row)
     int rv;
 
     if (vxc_transfer_skips(e->of, row->key)) {
-        vxc_cli_say(e->cli, "skipping " VXC_VERTX_HA_MAP ", which describes running Vert.x nodes");
+        vxc_cli_print_message(e->cli, "skipping " VXC_VERTX_HA_MAP
+                                      ", which describes running Vert.x nodes");
         return 0;
     }
     e->name = row->key;

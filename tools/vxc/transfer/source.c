@@ -105,7 +105,7 @@ void vxc_source_close(struct vxc_source *s)
 {
     vxc_fsm_free(s->fsm);
     vxc_table_free(s->table);
-    vxc_image_view_close(&s->view);
+    vxc_snapshot_state_close(&s->view);
 }
 
 int vxc_source_require(struct vxc_source *s, enum vxc_entry_of of, struct vxc_slice name)
@@ -252,8 +252,9 @@ static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vx
         }
         s->has_expiry = false;
         request->what = VXC_ROWS_ENTRIES;
-        vxc_cli_say(cli, "this server's version does not report expiry times: entries are exported "
-                         "without their TTL");
+        vxc_cli_print_message(
+            cli, "this server's version does not report expiry times: entries are exported "
+                 "without their TTL");
     }
     return vxc_cli_call(cli, request, reply);
 }

@@ -13,7 +13,7 @@ struct vxc_source {
     uint64_t at_ms;      /* ... at this time of the local clock; 0 = it stands still */
     bool has_expiry;     /* map entries come with their expiry time */
     /* of a snapshot */
-    struct vxc_image_view view;
+    struct vxc_snapshot_state view;
     struct vxc_table *table;
     struct vxc_fsm *fsm; /* NULL = the cluster */
     uint64_t namespace_id;

@@ -423,7 +423,8 @@ static void show_summary(struct import *import)
         vxc_out_end_row(&import->cli->out);
         vxc_out_end(&import->cli->out);
     } else {
-        vxc_cli_say(import->cli, "%" PRIu64 " entries imported in %.1f s", import->done, seconds);
+        vxc_cli_print_message(import->cli, "%" PRIu64 " entries imported in %.1f s", import->done,
+                              seconds);
     }
 }
 
@@ -440,7 +441,7 @@ static void say_incomplete(const struct import *import)
     struct vxc_buffer command = {0};
 
     if (!import->has_removed && !import->has_written) {
-        vxc_cli_say(import->cli, "nothing was changed");
+        vxc_cli_print_message(import->cli, "nothing was changed");
         return;
     }
     if (!import->is_writing) {

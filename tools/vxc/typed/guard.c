@@ -379,8 +379,9 @@ void vxc_guard_report_ttl(struct vxc_typed *t, const struct vxc_request *write,
     if (lost_ttl_ms != 0 && vxc_typed_ttl(t, write, &ttl_ms) && ttl_ms == 0) {
         vxc_show_key(&key, vxc_slice_of(write->key), "--key64");
         (void)vxc_typed_check_memory(vxc_buffer_put_u8(&key, 0));
-        vxc_cli_say(t->cli, "the entry %s had a TTL of %s, and no longer expires; %s keeps a TTL",
-                    (const char *)key.data, vxc_duration_text(lost_ttl_ms, text), option);
+        vxc_cli_print_message(t->cli,
+                              "the entry %s had a TTL of %s, and no longer expires; %s keeps a TTL",
+                              (const char *)key.data, vxc_duration_text(lost_ttl_ms, text), option);
         vxc_buffer_free(&key);
     }
 }
@@ -402,8 +403,8 @@ void vxc_guard_explain_miss(struct vxc_typed *t, const struct vxc_request *reque
         suggest(&command, t->cli, request, &corrected, false);
     }
     if (command.size > 0) {
-        vxc_cli_say(t->cli, "this %s has a match with Vert.x type tags; use: %s",
-                    collection_noun(request), (char *)command.data);
+        vxc_cli_print_message(t->cli, "this %s has a match with Vert.x type tags; use: %s",
+                              collection_noun(request), (char *)command.data);
     }
     vxc_buffer_free(&command);
 }

@@ -28,7 +28,8 @@ static int require_format(struct vxc_cli *cli)
 static void leave_namespace(struct vxc_cli *cli)
 {
     if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
-        vxc_cli_say(cli, "--namespace is ignored: the limit applies to the argument NAME");
+        vxc_cli_print_message(cli,
+                              "--namespace is ignored: the limit applies to the argument NAME");
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
@@ -86,13 +87,14 @@ static int run_set(struct vxc_cli *cli)
         return rv;
     }
     if (!reply.found) {
-        vxc_cli_say(cli, "the namespace did not exist and was created (see vxc namespace list)");
+        vxc_cli_print_message(
+            cli, "the namespace did not exist and was created (see vxc namespace list)");
     }
     if (reply.number > request.number) {
-        vxc_cli_say(cli,
-                    "the current usage of %" PRId64 " exceeds the limit of %" PRId64
-                    ": nothing is removed, but growth is rejected",
-                    reply.number, request.number);
+        vxc_cli_print_message(cli,
+                              "the current usage of %" PRId64 " exceeds the limit of %" PRId64
+                              ": nothing is removed, but growth is rejected",
+                              reply.number, request.number);
     }
     vxc_cli_show_done(cli, &reply);
     return VXC_EXIT_DONE;
@@ -123,7 +125,7 @@ static void on_limit(struct vxc_cli *cli, struct vxc_bytes name, struct vxc_byte
 
     if (vxc_message_decode(VXC_KIND_LIMIT_INFO, vxc_slice_of(record), &m) != 0 ||
         vxc_resource_name(m.limit_info.resource) == NULL) {
-        vxc_cli_say(cli, "skipped a limit that this version cannot read");
+        vxc_cli_print_message(cli, "skipped a limit that this version cannot read");
         return;
     }
     if (only != NULL && m.limit_info.resource == VXC_RESOURCE_NAMESPACE_BYTES &&

@@ -173,8 +173,9 @@ static int read_output(struct change *c, const char *path)
     }
     const int status = vxc_cli_fail_code(c->cli, err.code, err.text);
     if (!vxc_cli_has(c->cli, VXC_OPTION_TOKEN_OUT)) {
-        vxc_cli_say(c->cli, "to authenticate with this file, put --token-file before the command; "
-                            "to issue a token, use --token-out FILE");
+        vxc_cli_print_message(
+            c->cli, "to authenticate with this file, put --token-file before the command; "
+                    "to issue a token, use --token-out FILE");
     }
     return status;
 }
@@ -399,11 +400,11 @@ static int report_grants(const struct change *c)
         rv = put_covering(c, item, &grants);
     }
     if (rv == 0 && grants.size > 0) {
-        vxc_cli_say(c->cli,
-                    is_edit(c)
-                        ? "the removed permission is still granted by: %s"
-                        : "dropped grants: %s (--grant replaces all; --add-grant keeps them)",
-                    grants_text(&grants, &text));
+        vxc_cli_print_message(
+            c->cli,
+            is_edit(c) ? "the removed permission is still granted by: %s"
+                       : "dropped grants: %s (--grant replaces all; --add-grant keeps them)",
+            grants_text(&grants, &text));
     }
     vxc_buffer_free(&grants);
     vxc_buffer_free(&text);
@@ -418,10 +419,11 @@ static void report_token(const struct change *c)
                               !vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) && !is_edit(c);
 
     if (is_ambiguous && !c->has_token) {
-        vxc_cli_say(cli, "--token-file authenticated the caller; no token was issued (see "
-                         "--token-out)");
+        vxc_cli_print_message(cli,
+                              "--token-file authenticated the caller; no token was issued (see "
+                              "--token-out)");
     } else if (is_ambiguous && (c->flags & VXC_USER_NEW) == 0) {
-        vxc_cli_say(cli, "wrote a new token to %s", cli->value[VXC_OPTION_TOKEN_OUT]);
+        vxc_cli_print_message(cli, "wrote a new token to %s", cli->value[VXC_OPTION_TOKEN_OUT]);
     }
 }
 

@@ -126,7 +126,7 @@ static int sync_directory(const struct vxc_token *token)
     if (fd < 0) {
         return errno == EACCES ? 0 : errno; /* a drop box can be written, but not opened */
     }
-    errnum = vxc_disk_sync_folder(fd) == 0 ? 0 : errno;
+    errnum = vxc_disk_sync_directory(fd) == 0 ? 0 : errno;
     (void)close(fd); /* read-only */
     return errnum;
 }

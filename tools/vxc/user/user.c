@@ -21,8 +21,9 @@ static int report_generic_client(struct vxc_cli *cli, int status)
         status == VXC_EXIT_DONE ? vxc_cli_status_number(cli, "state_format", &format) : 0;
 
     if (rv == 0 && format >= VXC_FORMAT_ACCESS) {
-        vxc_cli_say(cli, "the certificate " GENERIC_CLIENT " is now denied and does not regain "
-                         "write access; clients that also send a token keep that user's grants");
+        vxc_cli_print_message(
+            cli, "the certificate " GENERIC_CLIENT " is now denied and does not regain "
+                 "write access; clients that also send a token keep that user's grants");
     } else if (rv == 0) {
         vxc_cli_warn(
             "%s" GENERIC_CLIENT

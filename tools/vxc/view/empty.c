@@ -114,9 +114,10 @@ static void report(const struct vxc_cli *cli, const struct search *s, bool is_co
                        : s->is_in_own ? "another one of that name"
                                       : "it");
     }
-    vxc_cli_say(cli, "%s: %s in %s%s%.*s%s", cli->doing, what, where, advice, (int)s->options.size,
-                s->count > 0 ? (const char *)s->options.data : "",
-                is_complete ? "" : " (not all namespaces were searched; see vxc namespace list)");
+    vxc_cli_print_message(
+        cli, "%s: %s in %s%s%.*s%s", cli->doing, what, where, advice, (int)s->options.size,
+        s->count > 0 ? (const char *)s->options.data : "",
+        is_complete ? "" : " (not all namespaces were searched; see vxc namespace list)");
 }
 
 static bool has_found_nothing(const struct vxc_cli *cli, int status)
@@ -150,8 +151,9 @@ static void explain(struct vxc_cli *cli, bool is_new)
         return;
     }
     if (cli->spans_namespaces) {
-        vxc_cli_say(cli, "%s: no %s%s in any namespace that this user may read", cli->doing,
-                    vxc_cli_has(cli, VXC_OPTION_PREFIX) ? "matching " : "", s.subject->plural);
+        vxc_cli_print_message(cli, "%s: no %s%s in any namespace that this user may read",
+                              cli->doing, vxc_cli_has(cli, VXC_OPTION_PREFIX) ? "matching " : "",
+                              s.subject->plural);
         return;
     }
     if (vxc_view_init(&view, cli, &is_available) == 0 &&

@@ -128,7 +128,7 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
     if (vxc_term_epoch(m->term) <= vxc_fsm_epoch(replica->options.fsm)) {
         return false;
     }
-    if (m->type == VXC_ENGINE_IMAGE) {
+    if (m->type == VXC_ENGINE_SNAPSHOT) {
         return contradicts(replica, m->image.index, m->image.term);
     }
     differs = contradicts(replica, m->append.prev_index, m->append.prev_term);
@@ -141,7 +141,7 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
 /* Nothing is recorded: after a crash, the next message shows the same. */
 static void replace_state(struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
-    const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_IMAGE
+    const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_SNAPSHOT
                                                      ? m->image.index
                                                      : vxc_max_u64(m->append.commit_index, 1)};
 
@@ -156,7 +156,7 @@ static void replace_state(struct vxc_replica *replica, const struct vxc_engine_m
 
 int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
-    const bool from_primary = m->type == VXC_ENGINE_APPEND || m->type == VXC_ENGINE_IMAGE;
+    const bool from_primary = m->type == VXC_ENGINE_APPEND || m->type == VXC_ENGINE_SNAPSHOT;
     const uint64_t ours = replica->vote.term;
 
     if (!vxc_terms_share_epoch(m->term, ours)) {

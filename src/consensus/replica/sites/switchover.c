@@ -166,7 +166,7 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
 
 static uint64_t remote_heir(const struct vxc_replica *replica)
 {
-    const uint64_t heir = vxc_engine_heir(replica->engine);
+    const uint64_t heir = vxc_engine_transferee(replica->engine);
 
     return heir == 0 || vxc_replica_share_site(replica, heir, replica->options.node_id) ? 0 : heir;
 }

@@ -124,7 +124,7 @@ static void say_too_much(void)
     struct vxc_logger logger;
 
     log_lines(100000);
-    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
     vxc_logger_init(&logger, VXC_LOG_INFO);
     vxc_logger_event(&logger, VXC_LOGGED_READY, "x=1");
 }
@@ -150,10 +150,10 @@ static void audit_behind_a_full_queue(void)
     }
     vxc_logger_audit(&logger, true, "what=user_set");
     (void)close(STDOUT_FILENO);
-    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
 }
 
-static char text[VXC_SAY_AUDIT_SIZE + 1024 * 1024];
+static char text[VXC_ASYNC_OUTPUT_AUDIT_SIZE + 1024 * 1024];
 
 static void nobody_waits_for_the_reader_and_nothing_is_lost(void **state)
 {
@@ -215,7 +215,7 @@ static void audit_lines_have_a_reserve_and_a_count_of_their_own(void **state)
         assert_int_equal(strtoul(at + strlen(" info audit node=0 number="), NULL, 10), lines);
         lines++;
     }
-    assert_true(lines >= VXC_SAY_AUDIT_SIZE / line_size);
+    assert_true(lines >= VXC_ASYNC_OUTPUT_AUDIT_SIZE / line_size);
     assert_non_null(strstr(text, " what=user_set\n"));
     count = strstr(text, " audit_lines=");
     assert_non_null(count);
@@ -268,10 +268,10 @@ static void a_full_disk_is_told_of_when_there_is_room(void **state)
     assert_int_equal(dup2(full, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=1");
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=2");
-    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(file, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "kept=3");
-    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(before, STDERR_FILENO), STDERR_FILENO);
     size = pread(file, text, sizeof text - 1, 0);
     assert_true(size > 0);

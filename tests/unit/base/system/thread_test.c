@@ -13,7 +13,7 @@ static int own_niceness(void)
 
 static void *run_in_background(void *niceness)
 {
-    vxc_thread_stand_back();
+    vxc_thread_lower_priority();
     *(int *)niceness = own_niceness();
     return NULL;
 }

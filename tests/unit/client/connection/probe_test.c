@@ -108,26 +108,26 @@ static void a_slow_handshake_does_not_start_them(void **state)
 
 static void a_process_has_a_limited_number(void **state)
 {
-    struct vxc_client *clients[VXC_CLIENT_SCOUTS_MAX + 1];
+    struct vxc_client *clients[VXC_CLIENT_PROBES_MAX + 1];
     struct nodes nodes;
 
     (void)state;
     open_nodes(&nodes, DROPS_PACKETS);
-    for (size_t i = 0; i <= VXC_CLIENT_SCOUTS_MAX; i++) {
+    for (size_t i = 0; i <= VXC_CLIENT_PROBES_MAX; i++) {
         clients[i] = client_of(&nodes, VXC_LAYOUT_SITES);
         assert_true(vxc_client_dispatch(clients[i]) >= 0); /* their timeouts run concurrently */
     }
-    for (size_t i = 0; i <= VXC_CLIENT_SCOUTS_MAX; i++) {
+    for (size_t i = 0; i <= VXC_CLIENT_PROBES_MAX; i++) {
         await_timeout(clients[i]);
-        assert_int_equal(clients[i]->scouts.count, i < VXC_CLIENT_SCOUTS_MAX);
+        assert_int_equal(clients[i]->scouts.count, i < VXC_CLIENT_PROBES_MAX);
     }
 
-    struct vxc_client *last = clients[VXC_CLIENT_SCOUTS_MAX];
+    struct vxc_client *last = clients[VXC_CLIENT_PROBES_MAX];
     vxc_client_free(clients[0]);
     for (const time_t start_s = test_now_s(); last->scouts.count == 0; test_check_hang(start_s)) {
         assert_true(vxc_client_wait(last, 10) >= 0);
     }
-    for (size_t i = 1; i <= VXC_CLIENT_SCOUTS_MAX; i++) {
+    for (size_t i = 1; i <= VXC_CLIENT_PROBES_MAX; i++) {
         vxc_client_free(clients[i]);
     }
     close_nodes(&nodes);

@@ -17,7 +17,7 @@
 
 enum { PEER = 3, OTHER = 4, IMAGE = 77, MESSAGES_MAX = 64 };
 
-static const uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE] = {1, 2, 3};
+static const uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE] = {1, 2, 3};
 
 struct fixture {
     struct driver d;
@@ -25,7 +25,7 @@ struct fixture {
     char incoming[4200];
     uint8_t *bytes;
     size_t size;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_fetch *fetch;
     struct vxc_clock clock;
     uint64_t now_ms;
@@ -82,7 +82,7 @@ static int keep_sent(void *data, uint64_t peer, const struct vxc_message *messag
         f->wants++;
     } else {
         assert_int_equal(message->kind, VXC_KIND_PEER_IMAGE_READ);
-        assert_in_range(message->peer_image_read.size, 1, VXC_PEER_IMAGE_READ_SIZE);
+        assert_in_range(message->peer_image_read.size, 1, VXC_PEER_SNAPSHOT_READ_SIZE);
         assert_in_range(message->peer_image_read.offset + message->peer_image_read.size,
                         message->peer_image_read.stored,
                         message->peer_image_read.stored + VXC_SNAPSHOT_BUFFER_BYTES);
@@ -149,7 +149,8 @@ static void create(struct fixture *f)
 
 static void init(struct fixture *f, int mebibytes)
 {
-    struct vxc_image_write_options write = {.compression = VXC_IMAGE_LZ4, .node_id = PEER};
+    struct vxc_snapshot_write_options write = {.compression = VXC_SNAPSHOT_CODEC_LZ4,
+                                               .node_id = PEER};
 
     memset(f, 0, sizeof *f);
     memcpy(write.cluster_id, cluster_id, sizeof cluster_id);
@@ -157,7 +158,7 @@ static void init(struct fixture *f, int mebibytes)
     (void)snprintf(f->image, sizeof f->image, "%s/image", f->d.folder);
     (void)snprintf(f->incoming, sizeof f->incoming, "%s/incoming", f->d.folder);
     fill_state(&f->d, mebibytes);
-    assert_int_equal(vxc_image_write(f->d.store, f->image, &write, NULL, &f->info, &f->err), 0);
+    assert_int_equal(vxc_snapshot_write(f->d.store, f->image, &write, NULL, &f->info, &f->err), 0);
     read_file(f->image, &f->bytes, &f->size);
     f->clock = (struct vxc_clock){.data = f, .monotonic_ns = monotonic_ns};
     f->now_ms = 1000000;
@@ -254,7 +255,7 @@ static enum vxc_fetch_state go_on(struct fixture *f, int answers)
             (void)poll(NULL, 0, 1);
         } else if (f->sent_count == 0) {
             (void)poll(NULL, 0, 1); /* for the thread */
-            pass_time(f, VXC_PEER_IMAGE_RETRY_MS / 10);
+            pass_time(f, VXC_PEER_SNAPSHOT_RETRY_MS / 10);
         } else if (answers-- > 0) {
             struct vxc_message m = take_sent(f);
 
@@ -341,9 +342,9 @@ static void an_image_comes_in_pieces_a_few_at_a_time(void **state)
     assert_int_equal(total, streams ? f.info.raw_bytes : f.size);
     (void)go_on(&f, 1000);
     check_ready(&f);
-    assert_int_equal(f.most_under_way, VXC_PEER_IMAGE_INFLIGHT);
-    assert_in_range(f.reads - f.size / VXC_PEER_IMAGE_READ_SIZE, 1,
-                    streams ? 1 + VXC_PEER_IMAGE_INFLIGHT : 1);
+    assert_int_equal(f.most_under_way, VXC_PEER_SNAPSHOT_INFLIGHT);
+    assert_in_range(f.reads - f.size / VXC_PEER_SNAPSHOT_READ_SIZE, 1,
+                    streams ? 1 + VXC_PEER_SNAPSHOT_INFLIGHT : 1);
     deinit(&f);
 }
 
@@ -381,9 +382,9 @@ static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
 
         answer(&f, &m);
     }
-    pass_time(&f, 2 * VXC_PEER_IMAGE_SILENCE_MS);
+    pass_time(&f, 2 * VXC_PEER_SNAPSHOT_SILENCE_MS);
     disk_blocks = false;
-    assert_int_equal(f.reads, VXC_SNAPSHOT_BUFFER_BYTES / VXC_PEER_IMAGE_READ_SIZE);
+    assert_int_equal(f.reads, VXC_SNAPSHOT_BUFFER_BYTES / VXC_PEER_SNAPSHOT_READ_SIZE);
     assert_int_equal(f.sent[0].peer_image_want.image, IMAGE); /* the peer keeps it */
     (void)go_on(&f, 1000);
     check_ready(&f);
@@ -424,7 +425,7 @@ static void a_verification_that_hangs_is_no_activity_and_can_be_canceled(void **
     before = vxc_fetch_activity(f.fetch);
     pass_time(&f, 100);
     soon = vxc_fetch_activity(f.fetch);
-    pass_time(&f, VXC_SITE_IMAGE_STALL_MS);
+    pass_time(&f, VXC_SITE_SNAPSHOT_STALL_MS);
     assert_true(before < soon && soon == vxc_fetch_activity(f.fetch));
     vxc_fetch_end(f.fetch);
     hang_fd = -1;
@@ -463,7 +464,7 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
         f.sent_count = 0; /* the connection is gone, and all that was under way */
         f.refuses = VXC_ECLOSED;
         for (int i = 0; i < 10; i++) {
-            pass_time(&f, VXC_PEER_IMAGE_RETRY_MS);
+            pass_time(&f, VXC_PEER_SNAPSHOT_RETRY_MS);
         }
         assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FETCHING);
         f.refuses = 0;
@@ -471,7 +472,7 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
         (void)go_on(&f, 1000);
         check_ready(&f);
         /* nothing came twice */
-        assert_int_equal(f.first_offset, (uint64_t)pieces * VXC_PEER_IMAGE_READ_SIZE);
+        assert_int_equal(f.first_offset, (uint64_t)pieces * VXC_PEER_SNAPSHOT_READ_SIZE);
     }
     deinit(&f);
 }
@@ -479,11 +480,11 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
 static void a_damaged_piece_is_refused_and_comes_again(void **state)
 {
     struct fixture f;
-    uint8_t *spoiled = malloc(VXC_PEER_IMAGE_READ_SIZE);
+    uint8_t *spoiled = malloc(VXC_PEER_SNAPSHOT_READ_SIZE);
 
     (void)state;
     init(&f, 4);
-    for (size_t at = 0; at < VXC_PEER_IMAGE_READ_SIZE; at += 99991) {
+    for (size_t at = 0; at < VXC_PEER_SNAPSHOT_READ_SIZE; at += 99991) {
         begin(&f);
         assert_int_equal(go_on(&f, 2), VXC_FETCH_FETCHING);
         for (int piece = 0; piece < 2; piece++) {
@@ -603,7 +604,7 @@ static void silence_ends_it(void **state)
         begin(&f);
         (void)go_on(&f, answers);
         f.refuses = VXC_ECLOSED;
-        for (uint64_t ms = 0; ms < VXC_PEER_IMAGE_SILENCE_MS; ms += 500) {
+        for (uint64_t ms = 0; ms < VXC_PEER_SNAPSHOT_SILENCE_MS; ms += 500) {
             assert_int_not_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FAILED);
             pass_time(&f, 500);
         }
@@ -615,7 +616,7 @@ static void silence_ends_it(void **state)
 
 static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void **state)
 {
-    static const uint8_t foreign[VXC_IMAGE_CLUSTER_ID_SIZE] = {9};
+    static const uint8_t foreign[VXC_SNAPSHOT_CLUSTER_ID_SIZE] = {9};
     struct fixture f;
 
     (void)state;
@@ -797,9 +798,9 @@ static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
     assert_int_equal(go_on(&f, 1), VXC_FETCH_FETCHING);
     f.receiving = true;
     for (int i = 0; i < 3; i++) {
-        pass_time(&f, VXC_PEER_IMAGE_SILENCE_MS / 2);
+        pass_time(&f, VXC_PEER_SNAPSHOT_SILENCE_MS / 2);
     }
-    assert_int_equal(f.reads, streams ? VXC_PEER_IMAGE_INFLIGHT : 3);
+    assert_int_equal(f.reads, streams ? VXC_PEER_SNAPSHOT_INFLIGHT : 3);
     f.receiving = false;
     (void)go_on(&f, 1000);
     check_ready(&f);
@@ -839,15 +840,15 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
     (void)state;
     init(&f, 1);
     vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
-    for (uint64_t ms = 0; ms < 3 * VXC_SITE_IMAGE_STALL_MS; ms += 1000) {
+    for (uint64_t ms = 0; ms < 3 * VXC_SITE_SNAPSHOT_STALL_MS; ms += 1000) {
         assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
         f.sent_count = 0;
-        give_bytes(&f, 0, ms < 2 * VXC_SITE_IMAGE_STALL_MS ? ms : 1, VXC_EBUSY, NULL, 0);
+        give_bytes(&f, 0, ms < 2 * VXC_SITE_SNAPSHOT_STALL_MS ? ms : 1, VXC_EBUSY, NULL, 0);
         pass_time(&f, 1000);
     }
     check_failed(&f, VXC_ETIMEOUT, "no progress");
     vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
-    pass_time(&f, VXC_SITE_IMAGE_SILENCE_MS);
+    pass_time(&f, VXC_SITE_SNAPSHOT_SILENCE_MS);
     check_failed(&f, VXC_ETIMEOUT, "did not respond");
     deinit(&f);
 }

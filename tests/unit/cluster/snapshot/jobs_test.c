@@ -15,7 +15,7 @@ struct fixture {
     struct place place;
     struct vxc_clock clock;
     uint64_t now_ms;
-    struct vxc_snapshots *snapshots;
+    struct vxc_snapshot_jobs *snapshots;
     uint64_t ids[VXC_SNAPSHOTS_MAX + 1]; /* by reader; the address of each is its owner */
     struct vxc_error err;
 };
@@ -33,7 +33,7 @@ static uint64_t wall_us(void *data)
 static void init(struct fixture *f)
 {
     char path[230];
-    struct vxc_snapshots_options options = {.folder = path, .clock = &f->clock, .node_id = 1};
+    struct vxc_snapshot_jobs_options options = {.folder = path, .clock = &f->clock, .node_id = 1};
 
     memset(f, 0, sizeof *f);
     make_place(&f->place);
@@ -41,24 +41,25 @@ static void init(struct fixture *f)
     f->clock = (struct vxc_clock){.data = f, .monotonic_ns = monotonic_ns, .wall_us = wall_us};
     (void)snprintf(path, sizeof path, "%s/images", f->place.root);
     options.logger = &f->place.node->logger;
-    assert_int_equal(vxc_snapshots_create(&options, &f->snapshots, &f->err), 0);
-    vxc_snapshots_attach(f->snapshots, f->place.node->replica, f->place.node->fsm,
-                         f->place.node->store);
+    assert_int_equal(vxc_snapshot_jobs_create(&options, &f->snapshots, &f->err), 0);
+    vxc_snapshot_jobs_attach(f->snapshots, f->place.node->replica, f->place.node->fsm,
+                             f->place.node->store);
 }
 
 static void deinit(struct fixture *f)
 {
-    vxc_snapshots_free(f->snapshots);
+    vxc_snapshot_jobs_free(f->snapshots);
     remove_place(&f->place);
 }
 
 static int begin(struct fixture *f, size_t reader, bool is_streamed)
 {
-    const struct vxc_snapshot_request request = {
-        .owner = &f->ids[reader], .compression = VXC_IMAGE_PLAIN, .is_streamed = is_streamed};
+    const struct vxc_snapshot_request request = {.owner = &f->ids[reader],
+                                                 .compression = VXC_SNAPSHOT_CODEC_PLAIN,
+                                                 .is_streamed = is_streamed};
 
     vxc_loop_wake(f->place.node->loop);
-    return vxc_snapshots_begin(f->snapshots, &request, &f->ids[reader], &f->err);
+    return vxc_snapshot_jobs_begin(f->snapshots, &request, &f->ids[reader], &f->err);
 }
 
 static struct vxc_snapshot_view turn(struct fixture *f, size_t reader)
@@ -67,9 +68,9 @@ static struct vxc_snapshot_view turn(struct fixture *f, size_t reader)
 
     (void)poll(NULL, 0, 1);
     assert_true(vxc_node_dispatch(f->place.node));
-    (void)vxc_snapshots_turn(f->snapshots, 0);
+    (void)vxc_snapshot_jobs_turn(f->snapshots, 0);
     assert_int_equal(
-        vxc_snapshots_look(f->snapshots, &f->ids[reader], f->ids[reader], &view, &f->err), 0);
+        vxc_snapshot_jobs_look(f->snapshots, &f->ids[reader], f->ids[reader], &view, &f->err), 0);
     return view;
 }
 
@@ -113,7 +114,7 @@ static int read_start(struct fixture *f, size_t reader)
 {
     struct vxc_buffer out = {0};
     const int rv =
-        vxc_snapshots_read(f->snapshots, &f->ids[reader], f->ids[reader], 0, 8, &out, &f->err);
+        vxc_snapshot_jobs_read(f->snapshots, &f->ids[reader], f->ids[reader], 0, 8, &out, &f->err);
 
     if (rv == 0) {
         assert_memory_equal(out.data, "VXCIMAGE", 8);
@@ -136,7 +137,7 @@ static void a_slow_reader_delays_the_next_snapshot_and_keeps_its_own(void **stat
     assert_int_equal(make(&f, 0), VXC_EBUSY); /* one per owner */
     assert_int_equal(make(&f, 1), 0);
     assert_int_equal(read_start(&f, 0), 0);
-    vxc_snapshots_forget(f.snapshots, &f.ids[0]);
+    vxc_snapshot_jobs_forget(f.snapshots, &f.ids[0]);
     assert_int_equal(read_start(&f, 0), VXC_ENOTFOUND);
     assert_int_equal(read_start(&f, 1), 0);
     deinit(&f);
@@ -184,9 +185,10 @@ static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
          test_check_hang(start_s)) {
         view = turn(&f, 0);
         assert_true(view.file_bytes <= at + VXC_SNAPSHOT_BUFFER_BYTES);
-        if (vxc_snapshots_read(f.snapshots, &f.ids[0], f.ids[0], at, VXC_MIB, &out, &f.err) == 0) {
+        if (vxc_snapshot_jobs_read(f.snapshots, &f.ids[0], f.ids[0], at, VXC_MIB, &out, &f.err) ==
+            0) {
             at += out.size;
-            vxc_snapshots_release(f.snapshots, &f.ids[0], at);
+            vxc_snapshot_jobs_release(f.snapshots, &f.ids[0], at);
         }
     }
     assert_int_equal(at, view.image->file_bytes);
@@ -206,7 +208,7 @@ static void a_staged_snapshot_needs_no_reader_and_discards_nothing(void **state)
     init(&f);
     fill(&f);
     assert_int_equal(make(&f, 0), 0);
-    vxc_snapshots_release(f.snapshots, &f.ids[0], VXC_MIB);
+    vxc_snapshot_jobs_release(f.snapshots, &f.ids[0], VXC_MIB);
     assert_int_equal(read_start(&f, 0), 0);
     deinit(&f);
 }
@@ -223,13 +225,13 @@ static void streams_wait_in_order_but_not_for_a_stalled_reader(void **state)
     }
     assert_int_equal(begin(&f, 3, false), VXC_EBUSY);
     await_full_buffer(&f, 0);
-    for (uint64_t ms = 0; ms < VXC_SNAPSHOT_EXCLUSIVE_MS; ms += VXC_PACE_LOOK_MS) {
+    for (uint64_t ms = 0; ms < VXC_SNAPSHOT_EXCLUSIVE_MS; ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS) {
         assert_int_equal(turn(&f, 1).file_bytes, 0);
-        f.now_ms += VXC_PACE_LOOK_MS;
+        f.now_ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS;
     }
     await_full_buffer(&f, 1);
     assert_int_equal(turn(&f, 2).file_bytes, 0);
-    vxc_snapshots_forget(f.snapshots, &f.ids[1]);
+    vxc_snapshot_jobs_forget(f.snapshots, &f.ids[1]);
     await_full_buffer(&f, 2);
     assert_int_equal(read_start(&f, 0), 0);
     deinit(&f); /* with writers that wait */

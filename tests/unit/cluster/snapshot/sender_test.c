@@ -29,7 +29,7 @@ struct world {
     struct end end;
     struct vxc_clock clock;
     uint64_t ahead_ms; /* of the machine's clock */
-    struct vxc_supply *supply;
+    struct vxc_snapshot_sender *supply;
     struct vxc_fetch *fetch[PEERS];
     char incoming[PEERS][230];
     struct vxc_message questions[PEERS][QUEUE_MAX];
@@ -178,13 +178,13 @@ static void make_world(struct world *w)
                                        const struct vxc_message *) = {from_first, from_second};
     static struct vxc_logger logger = {.sink = count_written, .level = VXC_LOG_INFO};
     char path[230];
-    struct vxc_supply_options supply = {.folder = path,
-                                        .logger = &logger,
-                                        .node_id = 1,
-                                        .data = w,
-                                        .send = to_peer,
-                                        .retention_bytes = RETENTION,
-                                        .is_full = is_full};
+    struct vxc_snapshot_sender_options supply = {.folder = path,
+                                                 .logger = &logger,
+                                                 .node_id = 1,
+                                                 .data = w,
+                                                 .send = to_peer,
+                                                 .retention_bytes = RETENTION,
+                                                 .is_full = is_full};
 
     memset(w, 0, sizeof *w);
     test_clock_resume();
@@ -195,7 +195,7 @@ static void make_world(struct world *w)
         .data = w, .monotonic_ns = monotonic_ns, .wall_us = wall_us, .random = draw};
     supply.clock = &w->clock;
     (void)snprintf(path, sizeof path, "%s/outgoing", w->place.data);
-    assert_int_equal(vxc_supply_create(&supply, &w->supply, &w->err), 0);
+    assert_int_equal(vxc_snapshot_sender_create(&supply, &w->supply, &w->err), 0);
     for (size_t i = 0; i < PEERS; i++) {
         struct vxc_fetch_options fetch = {
             .folder = w->incoming[i], .clock = &w->clock, .data = w, .send = senders[i]};
@@ -209,13 +209,13 @@ static void attach(struct world *w)
 {
     struct vxc_node *n = w->place.node;
 
-    vxc_supply_set_replica(w->supply, n->replica, n->fsm, n->store, n->log);
+    vxc_snapshot_sender_set_replica(w->supply, n->replica, n->fsm, n->store, n->log);
 }
 
 static void unmake_world(struct world *w)
 {
-    vxc_supply_set_replica(w->supply, NULL, NULL, NULL, NULL);
-    vxc_supply_free(w->supply);
+    vxc_snapshot_sender_set_replica(w->supply, NULL, NULL, NULL, NULL);
+    vxc_snapshot_sender_free(w->supply);
     for (size_t i = 0; i < PEERS; i++) {
         vxc_fetch_free(w->fetch[i]);
         for (int k = 0; k < w->parcel_count[i]; k++) {
@@ -235,11 +235,11 @@ static void turn(struct world *w)
     assert_true(vxc_node_dispatch(w->place.node));
     for (size_t i = 0; i < PEERS; i++) {
         for (int k = 0; k < w->question_count[i]; k++) {
-            vxc_supply_on_message(w->supply, FIRST_PEER + i, &w->questions[i][k]);
+            vxc_snapshot_sender_on_message(w->supply, FIRST_PEER + i, &w->questions[i][k]);
         }
         w->question_count[i] = 0;
     }
-    (void)vxc_supply_turn(w->supply);
+    (void)vxc_snapshot_sender_turn(w->supply);
     for (size_t i = 0; i < PEERS; i++) {
         struct parcel parcels[QUEUE_MAX];
         int count = w->parcel_count[i];
@@ -348,7 +348,7 @@ static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void
              test_check_hang(start_s)) {
             turn(&w);
         }
-        index = vxc_supply_index(w.supply);
+        index = vxc_snapshot_sender_index(w.supply);
         put_much(&w, 1);
         if (!keeps_files) {
             vxc_fetch_end(w.fetch[0]);
@@ -373,7 +373,7 @@ static void the_log_is_held_behind_an_image_until_nobody_asks_any_more(void **st
     put_much(&w, 100);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_READY);
-    index = vxc_supply_index(w.supply);
+    index = vxc_snapshot_sender_index(w.supply);
     assert_true(index > 0);
     write_until_synced_behind(&w, index);
     for (int i = 0; i < 200; i++) {
@@ -382,7 +382,7 @@ static void the_log_is_held_behind_an_image_until_nobody_asks_any_more(void **st
     }
     w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
     turn(&w);
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     put_much(&w, 1); /* the base moves with the next turns */
     for (const time_t start_s = test_now_s();
          vxc_replica_base_index(w.place.node->replica) <= index; test_check_hang(start_s)) {
@@ -414,21 +414,21 @@ static void the_log_held_behind_an_image_is_bounded(void **state)
     put_much(&w, 600);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_FETCHING);
-    index = vxc_supply_index(w.supply);
+    index = vxc_snapshot_sender_index(w.supply);
     write_until_synced_behind(&w, index);
     w.full = true; /* a connection that brings the image too slowly */
     bytes_after = VXC_LOG_HELD_BYTES_MAX;
     for (int i = 0; i < 100; i++) {
         turn(&w);
     }
-    assert_int_equal(vxc_supply_index(w.supply), index);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
     assert_true(vxc_replica_base_index(w.place.node->replica) <= index);
     bytes_after = VXC_LOG_HELD_BYTES_MAX + 1;
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     w.full = false; /* who still fetches is told */
-    w.ahead_ms += VXC_PEER_IMAGE_RETRY_MS;
+    w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
     turn_until(&w, 0, VXC_FETCH_FAILED);
     assert_int_equal(vxc_fetch_error(w.fetch[0])->code, VXC_ENOTFOUND);
     put_much(&w, 1); /* the base moves with the next turns */
@@ -536,7 +536,8 @@ static void senseless_questions_are_harmless(void **state)
     attach(&w);
     put_much(&w, 20);
     m.peer_image_read.size = 1 << 20;
-    vxc_supply_on_message(w.supply, FIRST_PEER, &m); /* there is no image, and none of name 0 */
+    vxc_snapshot_sender_on_message(w.supply, FIRST_PEER,
+                                   &m); /* there is no image, and none of name 0 */
     fetch(&w, 0, 1);
     /* The check runs on another thread and can finish within the turn that starts it. */
     for (const time_t start_s = test_now_s(); vxc_fetch_state(w.fetch[0]) != VXC_FETCH_CHECKING &&
@@ -545,15 +546,15 @@ static void senseless_questions_are_harmless(void **state)
         turn(&w);
     }
     m.peer_image_read.image = 12345;
-    vxc_supply_on_message(w.supply, FIRST_PEER, &m);
+    vxc_snapshot_sender_on_message(w.supply, FIRST_PEER, &m);
     for (int i = 0; i < 100; i++) { /* more than it keeps */
         m.peer_image_read.offset = UINT64_MAX - (uint64_t)i;
         m.peer_image_read.size = i % 2 == 0 ? 0 : UINT32_MAX;
-        vxc_supply_on_message(w.supply, FIRST_PEER + 1, &m);
+        vxc_snapshot_sender_on_message(w.supply, FIRST_PEER + 1, &m);
         turn(&w);
     }
     m.kind = VXC_KIND_PEER_IMAGE_BYTES;
-    vxc_supply_on_message(w.supply, FIRST_PEER, &m);
+    vxc_snapshot_sender_on_message(w.supply, FIRST_PEER, &m);
     turn_until(&w, 0, VXC_FETCH_READY);
     unmake_world(&w);
 }
@@ -592,10 +593,10 @@ static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void *
         w.remote = false;
         w.low_on_space = true;
         turn(&w);
-        assert_true(vxc_supply_index(w.supply) > 0); /* a local member still gets it */
+        assert_true(vxc_snapshot_sender_index(w.supply) > 0); /* a local member still gets it */
         w.remote = true;
         turn(&w);
-        assert_int_equal(vxc_supply_index(w.supply), 0);
+        assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
         w.low_on_space = false;
         w.ahead_ms += delay_ms - 1;
         fetch(&w, 0, 1);
@@ -623,11 +624,11 @@ static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **s
     turn_until(&w, 0, VXC_FETCH_READY);
     bytes_after = RETENTION;
     turn(&w);
-    assert_true(vxc_supply_index(w.supply) > 0);
+    assert_true(vxc_snapshot_sender_index(w.supply) > 0);
     bytes_after = RETENTION + 1;
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -636,7 +637,7 @@ static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **s
 
 __typeof__(vxc_replica_members) __real_vxc_replica_members, __wrap_vxc_replica_members;
 __typeof__(vxc_replica_can_do_without) __wrap_vxc_replica_can_do_without;
-__typeof__(vxc_replica_offer_image) __wrap_vxc_replica_offer_image;
+__typeof__(vxc_replica_offer_snapshot) __wrap_vxc_replica_offer_snapshot;
 __typeof__(vxc_fsm_work) __real_vxc_fsm_work, __wrap_vxc_fsm_work;
 
 uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
@@ -653,8 +654,8 @@ uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
 
 static uint64_t offered_index;
 
-void __wrap_vxc_replica_offer_image(struct vxc_replica *replica, uint64_t peer,
-                                    const struct vxc_log_base *image)
+void __wrap_vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t peer,
+                                       const struct vxc_log_base *image)
 {
     assert_int_equal(peer, FIRST_PEER);
     assert_true(image->index >= vxc_replica_base_index(replica));
@@ -681,14 +682,14 @@ static uint64_t install_behind(struct world *w)
     attach(w);
     remote_world = w;
     put_much(w, 20);
-    vxc_supply_on_wanted(w->supply, FIRST_PEER);
+    vxc_snapshot_sender_on_wanted(w->supply, FIRST_PEER);
     turn(w);
-    assert_int_equal(vxc_supply_index(w->supply), 0); /* an offer makes no snapshot */
+    assert_int_equal(vxc_snapshot_sender_index(w->supply), 0); /* an offer makes no snapshot */
     fetch(w, 0, offered_index);
     turn_until(w, 0, VXC_FETCH_READY);
     put_much(w, 20);
     vxc_replica_settle(w->place.node->replica);
-    w->match_index = vxc_supply_index(w->supply);
+    w->match_index = vxc_snapshot_sender_index(w->supply);
     turn(w);
     return w->match_index;
 }
@@ -703,15 +704,15 @@ static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
         w.ahead_ms += VXC_SNAPSHOT_IDLE_MS / 2;
         w.match_index++;
         turn(&w);
-        assert_int_equal(vxc_supply_index(w.supply), index);
+        assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
     }
     w.match_index = applied(&w);
     bytes_after = VXC_SYNC_LOG_BYTES; /* the next commit would let these be compacted */
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_supply_index(w.supply), index);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
     turn(&w);
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -724,7 +725,7 @@ static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **stat
     (void)install_behind(&w);
     w.low_on_space = true;
     turn(&w);
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -735,15 +736,15 @@ static void a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up(void *
     const uint64_t index = install_behind(&w);
 
     (void)state;
-    vxc_supply_on_wanted(w.supply, FIRST_PEER);
-    w.ahead_ms += VXC_PEER_IMAGE_RETRY_MS;
+    vxc_snapshot_sender_on_wanted(w.supply, FIRST_PEER);
+    w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
     turn(&w);
     assert_true(offered_index > index);
     fetch(&w, 0, offered_index);
     turn_until(&w, 0, VXC_FETCH_READY);
     w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
     turn(&w);
-    assert_int_equal(vxc_supply_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -771,7 +772,7 @@ static void begin_under_load(struct world *w)
         turn(w);
     }
     w->full = false;
-    assert_int_equal(received_after(w, VXC_PACE_LOOK_MS), VXC_PEER_IMAGE_READ_SIZE);
+    assert_int_equal(received_after(w, VXC_SNAPSHOT_THROTTLE_LOOK_MS), VXC_PEER_SNAPSHOT_READ_SIZE);
 }
 
 static void make_busy_world(struct world *w)
@@ -783,7 +784,7 @@ static void make_busy_world(struct world *w)
     put_random(w, 600); /* 5 MB */
     test_clock_pause();
     begin_under_load(w);
-    assert_int_equal(received_after(w, VXC_PACE_SEND_MS - 1), 0);
+    assert_int_equal(received_after(w, VXC_SNAPSHOT_THROTTLE_SEND_MS - 1), 0);
 }
 
 static void a_transfer_is_paced_while_clients_are_active(void **state)
@@ -792,16 +793,17 @@ static void a_transfer_is_paced_while_clients_are_active(void **state)
 
     (void)state;
     make_busy_world(&w);
-    assert_int_equal(received_after(&w, 1), VXC_PACE_SEND_MS * VXC_PACE_SEND_BYTES_PER_MS);
-    assert_int_equal(received_after(&w, 10), 10 * VXC_PACE_SEND_BYTES_PER_MS);
+    assert_int_equal(received_after(&w, 1),
+                     VXC_SNAPSHOT_THROTTLE_SEND_MS * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
+    assert_int_equal(received_after(&w, 10), 10 * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
     w.has_clients = false;
-    (void)received_after(&w, VXC_PACE_LOOK_MS);
-    assert_int_equal(received_after(&w, 0), VXC_PEER_IMAGE_READ_SIZE);
+    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_LOOK_MS);
+    assert_int_equal(received_after(&w, 0), VXC_PEER_SNAPSHOT_READ_SIZE);
     w.has_clients = true;
-    (void)received_after(&w, VXC_PACE_LOOK_MS);
+    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_LOOK_MS);
     assert_int_equal(received_after(&w, 0), 0);
     while (vxc_fetch_state(w.fetch[0]) == VXC_FETCH_FETCHING) {
-        assert_in_range(received_after(&w, 3), 0, 3 * VXC_PACE_SEND_BYTES_PER_MS);
+        assert_in_range(received_after(&w, 3), 0, 3 * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
     }
     turn_until(&w, 0, VXC_FETCH_READY);
     check_state(&w, 0, 1);
@@ -828,7 +830,7 @@ static void an_urgent_transfer_is_not_paced(void **state)
             bytes_after = 0;
             begin_under_load(&w);
         }
-        assert_int_equal(received_after(&w, 0), VXC_PEER_IMAGE_READ_SIZE);
+        assert_int_equal(received_after(&w, 0), VXC_PEER_SNAPSHOT_READ_SIZE);
         bytes_after = 0;
         remote_world = NULL;
         unmake_world(&w);

@@ -19,16 +19,16 @@ __typeof__(clock_gettime) __wrap_clock_gettime;
 uint64_t __wrap_vxc_stall_faults(void);
 
 enum {
-    BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000,
-    FULL = VXC_PACE_FULL_WORK_PER_S * VXC_PACE_LOOK_MS / 1000,
+    BUSY = VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_LOOK_MS / 1000,
+    FULL = VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_LOOK_MS / 1000,
     PLENTY = 1000000,
     STEP_NS = 10 * 1000 * 1000, /* of CPU time between two pauses */
 };
 
 static int sleeps;
-static struct vxc_pace pace;
+static struct vxc_snapshot_throttle pace;
 static struct vxc_store_stats store;
-static struct vxc_pace_load load;
+static struct vxc_snapshot_throttle_load load;
 static uint64_t now_ms, log_bytes, faults, cpu_ns, slept_ns;
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
@@ -55,15 +55,15 @@ int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
 /* Whether the thread pauses after an interval with so much work. */
 static bool pauses_after(uint64_t work, uint64_t disk_free)
 {
-    now_ms += VXC_PACE_LOOK_MS;
+    now_ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS;
     load.work += work;
-    if (vxc_pace_is_due(&pace, now_ms)) {
-        vxc_pace_look(&pace, now_ms, load, &store, log_bytes, disk_free);
+    if (vxc_snapshot_throttle_is_due(&pace, now_ms)) {
+        vxc_snapshot_throttle_look(&pace, now_ms, load, &store, log_bytes, disk_free);
     }
     sleeps = 0;
     slept_ns = 0;
     cpu_ns += STEP_NS;
-    vxc_pace_pause(&pace);
+    vxc_snapshot_throttle_pause(&pace);
     return sleeps > 0;
 }
 
@@ -71,7 +71,7 @@ static void begin(uint64_t disk_free)
 {
     store = (struct vxc_store_stats){.file_bytes = 3000, .live_bytes = 2000};
     log_bytes = 0;
-    vxc_pace_init(&pace);
+    vxc_snapshot_throttle_init(&pace);
     assert_false(pauses_after(BUSY, disk_free));
 }
 
@@ -82,7 +82,7 @@ static void it_pauses_only_while_the_node_is_busy(void **state)
     assert_true(pauses_after(BUSY, PLENTY));
     assert_false(pauses_after(BUSY - 1, PLENTY));
     assert_true(pauses_after(BUSY, PLENTY));
-    vxc_pace_end(&pace);
+    vxc_snapshot_throttle_end(&pace);
     assert_false(pauses_after(BUSY, PLENTY));
 }
 
@@ -92,7 +92,7 @@ static void the_pauses_are_proportional_to_the_load(void **state)
     begin(PLENTY);
     for (uint64_t work = BUSY; work < 4ull * FULL; work *= 2) {
         assert_true(pauses_after(work, PLENTY));
-        assert_int_equal(slept_ns, (uint64_t)STEP_NS * VXC_PACE_PAUSE_TIMES *
+        assert_int_equal(slept_ns, (uint64_t)STEP_NS * VXC_SNAPSHOT_THROTTLE_PAUSE_TIMES *
                                        (work < FULL ? work : FULL) / FULL);
     }
 }
@@ -101,27 +101,28 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
 {
     static const struct {
         uint64_t growth;
-        struct vxc_pace_cost cost; /* pinned, spilled, remaining, headroom, reserve */
-        enum vxc_pace_verdict verdict;
+        struct vxc_snapshot_throttle_cost cost; /* pinned, spilled, remaining, headroom, reserve */
+        enum vxc_snapshot_throttle_verdict verdict;
     } cases[] = {
-        {1000, {1000, 0, 500, PLENTY, 40}, VXC_PACE_WAIT},
-        {1001, {1001, 0, 500, PLENTY, 40}, VXC_PACE_SPILL},
-        {1001, {1001, 0, 500, UINT64_MAX, 0}, VXC_PACE_SPILL},
-        {1001, {1000, 0, 1000, 2000, 40}, VXC_PACE_SPILL},
-        {1001, {1000, 0, 1001, 2000, 40}, VXC_PACE_WAIT},
-        {1001, {1500, 1500, 9, 1000, 40}, VXC_PACE_WAIT},
-        {1001, {1500, 1503, 9, 1000, 40}, VXC_PACE_ABORT},
-        {0, {10, 0, 500, 0, 40}, VXC_PACE_WAIT},
-        {0, {11, 0, 500, 0, 40}, VXC_PACE_ABORT},
+        {1000, {1000, 0, 500, PLENTY, 40}, VXC_SNAPSHOT_THROTTLE_WAIT},
+        {1001, {1001, 0, 500, PLENTY, 40}, VXC_SNAPSHOT_THROTTLE_SPILL},
+        {1001, {1001, 0, 500, UINT64_MAX, 0}, VXC_SNAPSHOT_THROTTLE_SPILL},
+        {1001, {1000, 0, 1000, 2000, 40}, VXC_SNAPSHOT_THROTTLE_SPILL},
+        {1001, {1000, 0, 1001, 2000, 40}, VXC_SNAPSHOT_THROTTLE_WAIT},
+        {1001, {1500, 1500, 9, 1000, 40}, VXC_SNAPSHOT_THROTTLE_WAIT},
+        {1001, {1500, 1503, 9, 1000, 40}, VXC_SNAPSHOT_THROTTLE_ABORT},
+        {0, {10, 0, 500, 0, 40}, VXC_SNAPSHOT_THROTTLE_WAIT},
+        {0, {11, 0, 500, 0, 40}, VXC_SNAPSHOT_THROTTLE_ABORT},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin(PLENTY);
-        vxc_pace_end(&pace); /* an urgent snapshot is judged too */
+        vxc_snapshot_throttle_end(&pace); /* an urgent snapshot is judged too */
         store.file_bytes += cases[i].growth;
         (void)pauses_after(BUSY, PLENTY);
-        assert_int_equal(vxc_pace_judge_reader(&pace, &cases[i].cost), cases[i].verdict);
+        assert_int_equal(vxc_snapshot_throttle_judge_reader(&pace, &cases[i].cost),
+                         cases[i].verdict);
     }
 }
 
@@ -139,7 +140,7 @@ static void growth_of_the_state_file_hurries_only_the_writing(void **state)
         store.file_bytes++;
         assert_false(pauses_after(BUSY, cases[i].disk_free));
         assert_false(pauses_after(BUSY, PLENTY));
-        vxc_pace_note_written(&pace);
+        vxc_snapshot_throttle_note_written(&pace);
         assert_true(pauses_after(BUSY, PLENTY));
     }
 }
@@ -176,14 +177,14 @@ static void it_leaves_most_reads_to_requests_that_wait_for_the_disk(void **state
 {
     (void)state;
     begin(PLENTY);
-    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS / 10));
-    assert_true(waits_for_reads(399, VXC_PACE_LOOK_MS));
-    assert_false(waits_for_reads(790, VXC_PACE_LOOK_MS));
-    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS / 10));
+    assert_true(waits_for_reads(399, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
+    assert_false(waits_for_reads(790, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
     store.file_bytes += 2 * store.live_bytes;
-    assert_true(waits_for_reads(10, VXC_PACE_LOOK_MS));
+    assert_true(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
     store.file_bytes++;
-    assert_false(waits_for_reads(10, VXC_PACE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
 }
 
 static int pauses_of_release(bool is_paced)

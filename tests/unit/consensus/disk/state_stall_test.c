@@ -154,7 +154,7 @@ static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
     static char value[16 * 1024];
     struct cluster c;
     const uint64_t id = start_stalled(&c, 1, PRIMARY);
-    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
     const struct vxc_budget *usual = freeze->budget;
     struct vxc_budget small = *usual;
     struct vxc_table_stats stats;
@@ -163,7 +163,7 @@ static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
     small.commit = 48 * sizeof value;
     freeze->budget = &small;
     memset(value, 'v', sizeof value - 1);
-    for (char key[] = "a"; !vxc_freeze_holds_apply(freeze); key[0]++) {
+    for (char key[] = "a"; !vxc_write_behind_holds_apply(freeze); key[0]++) {
         assert_true(key[0] <= 'z');
         if (key[0] % 5 == 0) {
             (void)checkpoint(&c, id);
@@ -219,7 +219,7 @@ static void a_primary_under_back_pressure_hands_over(void **state)
     struct vxc_replica *replica = c.worlds[id].replica;
 
     (void)state;
-    vxc_freeze_logged(&replica->freeze, replica->options.budget->log);
+    vxc_write_behind_logged(&replica->freeze, replica->options.budget->log);
     assert_int_equal(world_put(&c.worlds[id], &write, "b", vxc_slice_of_string("1")), VXC_EBUSY);
     turns(&c, STALL_TURNS);
     assert_int_not_equal(primary(&c), id);
@@ -345,10 +345,10 @@ static void pacing_ends_when_the_next_commit_is_large(void **state)
 {
     struct cluster c;
     const uint64_t id = start_paced(&c);
-    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
 
     (void)state;
-    vxc_freeze_logged(freeze, freeze->budget->log / 8);
+    vxc_write_behind_logged(freeze, freeze->budget->log / 8);
     put(&c, id, "a", "4");
     assert_false(is_paced(&c, id));
     finish(&c);
@@ -362,7 +362,7 @@ static void the_log_is_truncated_while_a_commit_is_pending(void **state)
 
     (void)state;
     const uint64_t id = start_stalled(&c, 1, 0);
-    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
     stall(&c, id);
     put(&c, id, "b", "2");
     turns(&c, TURNS_S);

@@ -777,7 +777,7 @@ static void guard_g2_drops_an_image_of_a_stale_term(void **state)
     struct node node;
     struct wire wire = {0};
     struct vxc_buffer three = {0};
-    struct vxc_engine_message message = {.type = VXC_ENGINE_IMAGE, .peer = 2, .term = 4};
+    struct vxc_engine_message message = {.type = VXC_ENGINE_SNAPSHOT, .peer = 2, .term = 4};
 
     (void)state;
     node_begin(&node, 1, THREE, 3, 5, 1000, &wire);
@@ -798,7 +798,7 @@ static void image_is_installed_and_entries_follow_it(void **state)
     struct node node;
     struct wire wire = {0};
     struct vxc_buffer three = {0};
-    struct vxc_engine_message message = {.type = VXC_ENGINE_IMAGE, .peer = 2, .term = 5};
+    struct vxc_engine_message message = {.type = VXC_ENGINE_SNAPSHOT, .peer = 2, .term = 5};
     struct vxc_engine_entry entry = {5, VXC_LOG_COMMAND, {0}};
 
     (void)state;
@@ -840,7 +840,7 @@ static void free_while_installing_leaks_nothing(void **state)
 {
     struct node node;
     struct vxc_buffer three = {0};
-    struct vxc_engine_message message = {.type = VXC_ENGINE_IMAGE, .peer = 2, .term = 5};
+    struct vxc_engine_message message = {.type = VXC_ENGINE_SNAPSHOT, .peer = 2, .term = 5};
 
     (void)state;
     node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
@@ -1194,7 +1194,7 @@ static void messages_that_no_engine_sends_are_refused(void **state)
     entry = (struct vxc_engine_entry){6, VXC_LOG_CHANGE, text("garbage!")};
     message = append_message(6, 1, 1, 1, &entry, 1);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), VXC_EPROTO);
-    message = (struct vxc_engine_message){.type = VXC_ENGINE_IMAGE, .peer = 2, .term = 6};
+    message = (struct vxc_engine_message){.type = VXC_ENGINE_SNAPSHOT, .peer = 2, .term = 6};
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), VXC_EPROTO);
     assert_int_equal(vxc_engine_term(node.engine), 5);
     node_end(&node);
@@ -1383,7 +1383,7 @@ static void guard_g9_lets_the_newest_log_win_in_spite_of_an_old_term(void **stat
 static struct vxc_engine_message snapshot_message(uint64_t last_term,
                                                   struct vxc_slice configuration)
 {
-    return (struct vxc_engine_message){.type = VXC_ENGINE_IMAGE,
+    return (struct vxc_engine_message){.type = VXC_ENGINE_SNAPSHOT,
                                        .peer = 2,
                                        .term = 5,
                                        .image = {.index = 9,

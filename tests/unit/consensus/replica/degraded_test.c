@@ -485,7 +485,7 @@ static void a_slow_commit_pauses_only_heavy_writers(void **state)
         turns(&c, 3);
     }
     turns(&c, 3 * SECOND);
-    assert_false(vxc_freeze_holds_apply(&replica(first)->freeze));
+    assert_false(vxc_write_behind_holds_apply(&replica(first)->freeze));
     assert_int_equal(vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW), 0);
     assert_true(vxc_replica_queue_space(replica(first), VXC_PRIORITY_HIGH) > 0);
     put(&c, first, "light", "v");

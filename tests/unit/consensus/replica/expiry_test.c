@@ -81,7 +81,7 @@ static void apply_does_not_wait_for_a_slow_commit(void **state)
 {
     struct cluster c;
     const uint64_t id = start(&c, 1);
-    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
 
     (void)state;
     budget = vxc_budget_usual;
@@ -89,7 +89,7 @@ static void apply_does_not_wait_for_a_slow_commit(void **state)
     freeze->budget = &budget;
     stalled = c.worlds[id].store;
     for (int i = 0; i < 100; i++) {
-        assert_false(vxc_freeze_holds_apply(freeze));
+        assert_false(vxc_write_behind_holds_apply(freeze));
         put(&c, id, "light", "v");
     }
     assert_in_range(backlog(&c, id), ROWS / 2, ROWS - 1);

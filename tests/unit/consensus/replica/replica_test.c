@@ -500,7 +500,7 @@ static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
     world_wait(&world, &write);
     vxc_replica_status(world.replica, &status);
     assert_true(status.lmdb_applied_index < write.index);
-    for (int i = 0; i < (int)VXC_FREEZE_IDLE_MS + 5; i++) {
+    for (int i = 0; i < (int)VXC_WRITE_BEHIND_IDLE_MS + 5; i++) {
         world_turn(&world, 1);
     }
     vxc_replica_status(world.replica, &status);
@@ -512,27 +512,27 @@ static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
 /* The age in ms at which a continuous load is committed if it changes so many bytes of pages. */
 static uint64_t commit_age_under_load(uint64_t changed_bytes)
 {
-    enum { STEP_MS = VXC_FREEZE_IDLE_MS / 2 };
-    static struct write writes[VXC_FREEZE_MANY_ROWS];
+    enum { STEP_MS = VXC_WRITE_BEHIND_IDLE_MS / 2 };
+    static struct write writes[VXC_WRITE_BEHIND_MANY_ROWS];
     struct world world;
-    struct vxc_freeze *freeze;
+    struct vxc_write_behind *freeze;
     uint64_t committed, age_ms = 0;
 
     begin(&world, &(struct world_options){.seed = 8, .synchronous = true, .lockstep = true});
     vxc_replica_settle(world.replica);
     freeze = &world.replica->freeze;
     freeze->state_bytes = changed_bytes;
-    freeze->page_size = changed_bytes / VXC_FREEZE_MANY_ROWS + 1;
+    freeze->page_size = changed_bytes / VXC_WRITE_BEHIND_MANY_ROWS + 1;
     committed = freeze->committed.index;
-    for (int i = 0; i < VXC_FREEZE_MANY_ROWS; i++) {
+    for (int i = 0; i < VXC_WRITE_BEHIND_MANY_ROWS; i++) {
         char key[32];
 
         (void)snprintf(key, sizeof key, "key-%d", i);
         assert_int_equal(world_put(&world, &writes[i], key, text("v")), 0);
     }
-    world_wait(&world, &writes[VXC_FREEZE_MANY_ROWS - 1]);
+    world_wait(&world, &writes[VXC_WRITE_BEHIND_MANY_ROWS - 1]);
     for (; freeze->committed.index == committed; age_ms += STEP_MS) {
-        assert_true(age_ms < 2 * VXC_FREEZE_LOADED_MS_MAX);
+        assert_true(age_ms < 2 * VXC_WRITE_BEHIND_LOADED_MS_MAX);
         assert_int_equal(world_put(&world, &writes[0], "k", text("v")), 0);
         while (!writes[0].done) {
             world_turn(&world, 0);
@@ -616,7 +616,7 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
             while (world.replica->freeze.applied_ms != 0) { /* until it is frozen */
                 world_turn(&world, 50);
             }
-            vxc_freeze_logged(&world.replica->freeze, 100 * VXC_MIB);
+            vxc_write_behind_logged(&world.replica->freeze, 100 * VXC_MIB);
         }
         for (int turn = 0; turn < 6; turn++) { /* up to two syncs and their compactions */
             world_turn(&world, 50);

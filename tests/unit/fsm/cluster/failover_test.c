@@ -91,21 +91,22 @@ static int remove_one(const char *path, const struct stat *info, int type, struc
 static void rebuild(struct world *w, struct node *node)
 {
     struct harness *from = &w->nodes[TELLING].h;
-    const struct vxc_image_write_options options = {.compression = VXC_IMAGE_LZ4, .node_id = 1};
-    struct vxc_image_info info;
+    const struct vxc_snapshot_write_options options = {.compression = VXC_SNAPSHOT_CODEC_LZ4,
+                                                       .node_id = 1};
+    struct vxc_snapshot_metadata info;
     struct vxc_error err = {0};
     char image[230];
 
     fixture_commit(&from->f);
     (void)snprintf(image, sizeof image, "%s.image", node->h.f.folder);
-    if (vxc_image_write(from->f.store, image, &options, NULL, &info, &err) != 0) {
+    if (vxc_snapshot_write(from->f.store, image, &options, NULL, &info, &err) != 0) {
         fail_msg("%s", err.text);
     }
     vxc_fsm_free(node->h.f.fsm);
     vxc_table_free(node->h.f.table);
     vxc_store_close(node->h.f.store);
     assert_int_equal(nftw(node->h.f.folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
-    if (vxc_image_extract(image, node->h.f.folder, NULL, &info, &err) != 0) {
+    if (vxc_snapshot_extract(image, node->h.f.folder, NULL, &info, &err) != 0) {
         fail_msg("%s", err.text);
     }
     assert_int_equal(unlink(image), 0);

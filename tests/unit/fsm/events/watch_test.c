@@ -23,13 +23,13 @@ static void only_watched_objects_make_events(void **state)
     uint64_t session = open_session(h, "c");
     uint64_t id;
 
-    assert_false(vxc_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
+    assert_false(vxc_is_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
     put(h, "m", "k", "v");
     id = watch(h, session, VXC_WATCH_MAP, "m", NULL);
-    assert_true(vxc_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
-    assert_false(vxc_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("n")));
-    assert_false(vxc_watched(h->f.fsm, VXC_WATCH_MAP, 1, text("m")));
-    assert_false(vxc_watched(h->f.fsm, VXC_WATCH_SET, 0, text("m")));
+    assert_true(vxc_is_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
+    assert_false(vxc_is_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("n")));
+    assert_false(vxc_is_watched(h->f.fsm, VXC_WATCH_MAP, 1, text("m")));
+    assert_false(vxc_is_watched(h->f.fsm, VXC_WATCH_SET, 0, text("m")));
     put(h, "m", "k", "w");
     put(h, "n", "k", "w");
     assert_int_equal(h->event_count, 1);
@@ -133,7 +133,7 @@ static void a_session_has_a_bounded_number_of_watches(void **state)
     put(h, "m", "k", "v");
     assert_int_equal(h->event_count, VXC_SESSION_WATCHES_MAX);
     (void)expire_session(h, session);
-    assert_false(vxc_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
+    assert_false(vxc_is_watched(h->f.fsm, VXC_WATCH_MAP, 0, text("m")));
 }
 
 static void list_shows_own_or_all_watches(void **state)

@@ -319,12 +319,12 @@ static void a_noisy_client_hides_no_other_and_its_count_is_logged(void **state)
     deny(w, "quiet", 1, 1, "/");
     deny(w, "noisy", 2, 1, "/");
     deny(w, NULL, 1, 1, "/");
-    pass_time(w, VXC_LOGGER_PACE_MS - 1);
+    pass_time(w, VXC_LOGGER_RATE_LIMIT_MS - 1);
     assert_int_equal(logged(" audit "), 4);
     pass_time(w, 1);
     assert_int_equal(logged("10.0.0.1:100 what=http_get name=/last result=EDENIED left_out=98 "),
                      1);
-    pass_time(w, VXC_LOGGER_PACE_MS);
+    pass_time(w, VXC_LOGGER_RATE_LIMIT_MS);
     assert_int_equal(logged(" audit "), 5);
     deny(w, "noisy", 1, 1, "/");
     deny(w, "noisy", 1, 1, "/at-the-end");
@@ -344,7 +344,7 @@ static void counters_are_bounded_and_no_client_can_take_them_all(void **state)
     assert_int_equal(logged("user=fleet "), VXC_AUDIT_VARIANTS_MAX + 1);
     assert_int_equal(logged("user=? "), VXC_AUDIT_CLIENTS_MAX + 1);
     assert_int_equal(logged("user=other "), 1);
-    pass_time(w, VXC_LOGGER_PACE_MS);
+    pass_time(w, VXC_LOGGER_RATE_LIMIT_MS);
     assert_int_equal(logged("left_out=990 "), 1); /* of 1000: ten lines */
     assert_int_equal(logged("left_out=742 "), 1); /* of 1000: 258 lines */
 }

@@ -161,7 +161,7 @@ static void a_wrong_date_takes_one_daily_slot(void **state)
 static void backups_of_all_members_count_and_those_of_other_clusters_stay(void **state)
 {
     struct scene *s = *state;
-    const struct vxc_image_write_options own = s->f.writer;
+    const struct vxc_snapshot_write_options own = s->f.writer;
 
     s->f.writer.origin++; /* the same node id in another restore of the same snapshot */
     add_hourly(s, 1);
@@ -170,7 +170,7 @@ static void backups_of_all_members_count_and_those_of_other_clusters_stay(void *
     add_hourly(s, 1);
     s->f.writer = own;
     s->f.writer.node_id++;
-    s->f.writer.origin = vxc_image_origin(99);
+    s->f.writer.origin = vxc_snapshot_origin(99);
     assert_int_equal(vxc_backup_history_add(&s->f.history, NODE_ID + 1, 99), 0);
     add_hourly(s, 2);
     s->f.writer = own;
@@ -185,7 +185,7 @@ static void files_without_an_origin_expire_unless_the_cluster_was_restored(void 
     s->f.writer.origin = 0;
     add_hourly(s, 2);
     truncate_backup(&s->f, s->names[1]);
-    s->f.writer.origin = vxc_image_origin(INCARNATION);
+    s->f.writer.origin = vxc_snapshot_origin(INCARNATION);
     add_hourly(s, 3);
     s->f.history.is_restored = true;
     assert_string_equal(apply(s), "xx.xx");

@@ -77,7 +77,7 @@ static void offer_snapshot(struct vxc_node *node)
         .count = MEMBERS,
         .members = {{1, VXC_MEMBER_VOTER}, {2, VXC_MEMBER_VOTER}, {3, VXC_MEMBER_VOTER}}};
     struct vxc_engine_message offer = {
-        .type = VXC_ENGINE_IMAGE,
+        .type = VXC_ENGINE_SNAPSHOT,
         .term = 2,
         .image = {.index = SNAPSHOT_INDEX, .term = 2, .configuration_index = 1}};
     struct vxc_buffer encoded = {0};

@@ -68,7 +68,7 @@ static void await_backups(struct host *h, int count, struct vxc_node *driven)
 /* Verifies the backups of a cluster and returns their number. */
 static size_t verify_backups(const char *directory, const uint8_t cluster_id[16])
 {
-    static struct vxc_image_info info;
+    static struct vxc_snapshot_metadata info;
     char pattern[256];
     glob_t found;
     size_t count;
@@ -78,7 +78,7 @@ static size_t verify_backups(const char *directory, const uint8_t cluster_id[16]
     assert_int_equal(glob(pattern, 0, NULL, &found), 0);
     count = found.gl_pathc;
     for (size_t i = 0; i < count; i++) {
-        assert_int_equal(vxc_image_verify(found.gl_pathv[i], directory, NULL, &info, NULL), 0);
+        assert_int_equal(vxc_snapshot_verify(found.gl_pathv[i], directory, NULL, &info, NULL), 0);
     }
     globfree(&found);
     return count;

@@ -62,12 +62,12 @@ static void vote(const struct place *p, const char *data, uint64_t term)
 /* As a restore does it. Returns the token. */
 static uint64_t restore(const struct place *p, const char *data, uint64_t known)
 {
-    struct vxc_beginning b = {.index = BASE + 1,
-                              .term = TERM + 1,
-                              .vote_term = TERM + 2,
-                              .known = known,
-                              .token_at = TOKEN_AT,
-                              .entry = vxc_slice(ENTRY, sizeof ENTRY)};
+    struct vxc_restore_entry b = {.index = BASE + 1,
+                                  .term = TERM + 1,
+                                  .vote_term = TERM + 2,
+                                  .known = known,
+                                  .token_at = TOKEN_AT,
+                                  .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     const struct vxc_log_base base = {
         .index = BASE, .term = TERM, .configuration = vxc_slice_of_string("members")};
     struct vxc_log *log;
@@ -77,10 +77,10 @@ static uint64_t restore(const struct place *p, const char *data, uint64_t known)
     assert_int_equal(mkdir(path, 0700), 0);
     log = open_log(p, data);
     assert_int_equal(vxc_log_reset(log, &base, NULL), 0);
-    assert_int_equal(vxc_beginning_append(path, log, &b, NULL), 0);
+    assert_int_equal(vxc_restore_entry_append(path, log, &b, NULL), 0);
     vxc_log_close(log);
     vote(p, data, TERM + 2);
-    assert_int_equal(vxc_beginning_write(path, &b, NULL), 0);
+    assert_int_equal(vxc_restore_entry_write(path, &b, NULL), 0);
     return b.token;
 }
 
@@ -108,7 +108,7 @@ static void start(const struct place *p, const char *data)
     char path[330];
 
     path_of(p, data, "", path);
-    if (vxc_beginning_start(path, NODE, &err) != 0) {
+    if (vxc_restore_entry_start(path, NODE, &err) != 0) {
         fail_msg("%s", err.text);
     }
 }
@@ -139,30 +139,30 @@ static void tokens_follow_the_clock_unless_others_know_better(void **state)
     const uint64_t now = 1800000000000000;
 
     (void)state;
-    assert_int_equal(vxc_beginning_token(now, 0), now + VXC_RESTORE_TOKENS_AHEAD);
-    assert_int_equal(vxc_beginning_token(now, now), now + VXC_RESTORE_TOKENS_AHEAD);
-    assert_int_equal(vxc_beginning_token(now, 2 * now),
+    assert_int_equal(vxc_restore_entry_token(now, 0), now + VXC_RESTORE_TOKENS_AHEAD);
+    assert_int_equal(vxc_restore_entry_token(now, now), now + VXC_RESTORE_TOKENS_AHEAD);
+    assert_int_equal(vxc_restore_entry_token(now, 2 * now),
                      2 * now + VXC_RESTORE_TOKENS_STEP + now / 1000);
-    assert_int_equal(vxc_beginning_token(UINT64_MAX, now), now + VXC_RESTORE_TOKENS_STEP);
-    assert_int_equal(vxc_beginning_token(UINT64_MAX - 5, 9), 9 + VXC_RESTORE_TOKENS_STEP);
+    assert_int_equal(vxc_restore_entry_token(UINT64_MAX, now), now + VXC_RESTORE_TOKENS_STEP);
+    assert_int_equal(vxc_restore_entry_token(UINT64_MAX - 5, 9), 9 + VXC_RESTORE_TOKENS_STEP);
 }
 
 static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **state)
 {
-    const struct vxc_beginning b = {.index = 5,
-                                    .term = 4,
-                                    .vote_term = 6,
-                                    .known = 100,
-                                    .token = 200,
-                                    .started = true,
-                                    .token_at = 12,
-                                    .entry = vxc_slice(ENTRY, sizeof ENTRY)};
+    const struct vxc_restore_entry b = {.index = 5,
+                                        .term = 4,
+                                        .vote_term = 6,
+                                        .known = 100,
+                                        .token = 200,
+                                        .started = true,
+                                        .token_at = 12,
+                                        .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     struct vxc_buffer bytes = {0};
-    struct vxc_beginning read;
+    struct vxc_restore_entry read;
 
     (void)state;
-    assert_int_equal(vxc_beginning_encode(&b, &bytes), 0);
-    assert_int_equal(vxc_beginning_decode(vxc_buffer_slice(&bytes), &read), 0);
+    assert_int_equal(vxc_restore_entry_encode(&b, &bytes), 0);
+    assert_int_equal(vxc_restore_entry_decode(vxc_buffer_slice(&bytes), &read), 0);
     assert_int_equal(read.index, 5);
     assert_int_equal(read.vote_term, 6);
     assert_int_equal(read.token, 200);
@@ -170,11 +170,12 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
     assert_true(read.started);
     assert_true(vxc_slice_equal(read.entry, b.entry));
     for (size_t size = 0; size < bytes.size; size++) {
-        assert_int_equal(vxc_beginning_decode(vxc_slice(bytes.data, size), &read), VXC_ECORRUPT);
+        assert_int_equal(vxc_restore_entry_decode(vxc_slice(bytes.data, size), &read),
+                         VXC_ECORRUPT);
     }
     for (size_t bit = 0; bit < bytes.size * 8; bit++) {
         bytes.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
-        assert_int_equal(vxc_beginning_decode(vxc_buffer_slice(&bytes), &read), VXC_ECORRUPT);
+        assert_int_equal(vxc_restore_entry_decode(vxc_buffer_slice(&bytes), &read), VXC_ECORRUPT);
         bytes.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
     vxc_buffer_free(&bytes);
@@ -182,13 +183,13 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
 
 static void the_token_must_fit_the_entry(void **state)
 {
-    struct vxc_beginning b = {.token_at = 13, .entry = vxc_slice(ENTRY, sizeof ENTRY)};
+    struct vxc_restore_entry b = {.token_at = 13, .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     struct vxc_buffer bytes = {0};
 
     (void)state;
-    assert_int_equal(vxc_beginning_encode(&b, &bytes), VXC_EINVAL);
-    b = (struct vxc_beginning){.entry = vxc_slice(ENTRY, 7)};
-    assert_int_equal(vxc_beginning_encode(&b, &bytes), VXC_EINVAL);
+    assert_int_equal(vxc_restore_entry_encode(&b, &bytes), VXC_EINVAL);
+    b = (struct vxc_restore_entry){.entry = vxc_slice(ENTRY, 7)};
+    assert_int_equal(vxc_restore_entry_encode(&b, &bytes), VXC_EINVAL);
     assert_int_equal(bytes.size, 0);
 }
 
@@ -265,7 +266,7 @@ static void a_record_that_cannot_be_read_is_none(void **state)
     char path[330];
     int fd;
 
-    path_of(p, "a", "/" VXC_BEGINNING_FILE, path);
+    path_of(p, "a", "/" VXC_RESTORE_ENTRY_FILE, path);
     fd = open(path, O_WRONLY | O_CLOEXEC);
     assert_true(fd >= 0);
     assert_int_equal(pwrite(fd, "?", 1, 30), 1);

@@ -20,7 +20,7 @@ struct fixture {
     struct driver d; /* whose state is the new one */
     char data[4200];
     uint64_t old_digest;
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_error err;
 };
 

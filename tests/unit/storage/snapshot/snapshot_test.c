@@ -22,7 +22,7 @@ struct fixture {
     char image[4200];
     char other[4200];
     char target[4200]; /* a folder that a test may make */
-    struct vxc_image_info info;
+    struct vxc_snapshot_metadata info;
     struct vxc_error err;
 };
 
@@ -77,21 +77,22 @@ static void change(struct driver *d, int times)
     driver_flush(d);
 }
 
-static const struct vxc_image_write_options *options_of(enum vxc_image_compression compression)
+static const struct vxc_snapshot_write_options *options_of(enum vxc_snapshot_codec compression)
 {
-    static struct vxc_image_write_options options;
+    static struct vxc_snapshot_write_options options;
 
-    options = (struct vxc_image_write_options){.compression = compression,
-                                               .cluster_id = {1, 2, 3, 4, 5, 6, 7, 8, 9},
-                                               .node_id = 7,
-                                               .saved_at_us = 1700000000000000,
-                                               .chunk_size = 4096};
+    options = (struct vxc_snapshot_write_options){.compression = compression,
+                                                  .cluster_id = {1, 2, 3, 4, 5, 6, 7, 8, 9},
+                                                  .node_id = 7,
+                                                  .saved_at_us = 1700000000000000,
+                                                  .chunk_size = 4096};
     return &options;
 }
 
-static void save(struct fixture *f, const char *path, enum vxc_image_compression compression)
+static void save(struct fixture *f, const char *path, enum vxc_snapshot_codec compression)
 {
-    if (vxc_image_write(f->d.store, path, options_of(compression), NULL, &f->info, &f->err) != 0) {
+    if (vxc_snapshot_write(f->d.store, path, options_of(compression), NULL, &f->info, &f->err) !=
+        0) {
         fail_msg("%s", f->err.text);
     }
 }
@@ -172,7 +173,7 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
     free(values);
 }
 
-static void count_difference(void *data, const struct vxc_image_difference *d)
+static void count_difference(void *data, const struct vxc_snapshot_difference *d)
 {
     uint64_t *count = data;
 
@@ -183,24 +184,24 @@ static uint64_t differences(struct vxc_store *a, struct vxc_store *b)
 {
     uint64_t count = 0;
 
-    assert_int_equal(vxc_image_diff(a, b, &count, count_difference, NULL), 0);
+    assert_int_equal(vxc_snapshot_diff(a, b, &count, count_difference, NULL), 0);
     vxc_store_end_reads(a);
     return count;
 }
 
 /* ---- round trips ---- */
 
-static void check_round_trip(enum vxc_image_compression compression)
+static void check_round_trip(enum vxc_snapshot_codec compression)
 {
     struct fixture f;
-    struct vxc_image_view view;
-    struct vxc_image_info read;
+    struct vxc_snapshot_state view;
+    struct vxc_snapshot_metadata read;
 
     init(&f, 11 + (uint64_t)compression);
     change(&f.d, 1500);
     save(&f, f.image, compression);
     assert_int_equal(files_in(f.d.folder), 2); /* the image and the state */
-    assert_int_equal(vxc_image_verify(f.image, f.d.folder, NULL, &read, &f.err), 0);
+    assert_int_equal(vxc_snapshot_verify(f.image, f.d.folder, NULL, &read, &f.err), 0);
     assert_memory_equal(&read, &f.info, sizeof read);
     assert_int_equal(read.compression, compression);
     assert_int_equal(read.applied_index, vxc_store_meta(f.d.store)->applied_index);
@@ -210,29 +211,29 @@ static void check_round_trip(enum vxc_image_compression compression)
     assert_int_equal(read.cluster_id[8], 9);
     assert_int_equal(read.configuration_size, strlen("configuration"));
     assert_memory_equal(read.configuration, "configuration", read.configuration_size);
-    assert_int_equal(vxc_image_view_open(f.image, f.d.folder, NULL, &view, &f.err), 0);
+    assert_int_equal(vxc_snapshot_state_open(f.image, f.d.folder, NULL, &view, &f.err), 0);
     assert_int_equal(differences(f.d.store, view.store), 0);
     assert_int_equal(vxc_store_digest(view.store), read.digest);
-    vxc_image_view_close(&view);
+    vxc_snapshot_state_close(&view);
     deinit(&f);
 }
 
 static void an_image_holds_the_state_uncompressed(void **state)
 {
     (void)state;
-    check_round_trip(VXC_IMAGE_PLAIN);
+    check_round_trip(VXC_SNAPSHOT_CODEC_PLAIN);
 }
 
 static void an_image_holds_the_state_with_lz4(void **state)
 {
     (void)state;
-    check_round_trip(VXC_IMAGE_LZ4);
+    check_round_trip(VXC_SNAPSHOT_CODEC_LZ4);
 }
 
 static void an_image_holds_the_state_with_zlib(void **state)
 {
     (void)state;
-    check_round_trip(VXC_IMAGE_ZLIB);
+    check_round_trip(VXC_SNAPSHOT_CODEC_ZLIB);
 }
 
 static void an_empty_state_has_an_image(void **state)
@@ -241,14 +242,14 @@ static void an_empty_state_has_an_image(void **state)
 
     (void)state;
     init(&f, 5);
-    save(&f, f.image, VXC_IMAGE_LZ4);
-    assert_int_equal(vxc_image_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
+    assert_int_equal(vxc_snapshot_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
     assert_int_equal(f.info.applied_index, 0);
     assert_int_equal(f.info.configuration_size, 0);
     deinit(&f);
 }
 
-static bool note_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool note_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     uint64_t *ends = data;
 
@@ -261,20 +262,21 @@ static void a_hundred_thousand_rows_go_through_an_image(void **state)
 {
     struct fixture f;
     uint64_t ends[5] = {0};
-    const struct vxc_image_progress progress = {.data = ends, .on_progress = note_progress};
-    struct vxc_image_write_options options = *options_of(VXC_IMAGE_LZ4);
+    const struct vxc_snapshot_progress progress = {.data = ends, .on_progress = note_progress};
+    struct vxc_snapshot_write_options options = *options_of(VXC_SNAPSHOT_CODEC_LZ4);
 
     (void)state;
     init(&f, 6);
     fill(f.d.store, 9, 100000, 44, 0);
     options.chunk_size = 0;
-    assert_int_equal(vxc_image_write(f.d.store, f.image, &options, &progress, &f.info, &f.err), 0);
+    assert_int_equal(vxc_snapshot_write(f.d.store, f.image, &options, &progress, &f.info, &f.err),
+                     0);
     assert_int_equal(f.info.databases[VXC_DB_MAPS].rows, 100001);
     assert_true(f.info.databases[VXC_DB_MAPS].bytes > 100000 * 40);
     assert_int_equal(f.info.applied_index, 44);
     assert_true(f.info.file_bytes < f.info.raw_bytes);
-    assert_int_equal(vxc_image_verify(f.image, NULL, &progress, &f.info, &f.err), 0);
-    for (int step = VXC_IMAGE_WRITING; step <= VXC_IMAGE_WALKING; step++) {
+    assert_int_equal(vxc_snapshot_verify(f.image, NULL, &progress, &f.info, &f.err), 0);
+    for (int step = VXC_SNAPSHOT_WRITING; step <= VXC_SNAPSHOT_WALKING; step++) {
         assert_true(ends[step] >= 1);
     }
     deinit(&f);
@@ -300,11 +302,11 @@ static void a_verification_does_not_write_its_scratch_file_back(void **state)
     (void)state;
     init(&f, 61);
     fill(f.d.store, 9, 20000, 44, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     write_backs = 0;
-    assert_int_equal(vxc_image_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
+    assert_int_equal(vxc_snapshot_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
     assert_int_equal(write_backs, 0);
-    assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err), 0);
+    assert_int_equal(vxc_snapshot_extract(f.image, f.target, NULL, &f.info, &f.err), 0);
     assert_true(write_backs > 0);
     deinit(&f);
 }
@@ -322,8 +324,8 @@ static void *save_some(void *data)
     struct saver *s = data;
 
     for (int i = 0; s->rv == 0 && i < 10; i++) {
-        s->rv = vxc_image_write(s->f->d.store, s->f->image, options_of(VXC_IMAGE_LZ4), NULL,
-                                &s->f->info, &s->f->err);
+        s->rv = vxc_snapshot_write(s->f->d.store, s->f->image, options_of(VXC_SNAPSHOT_CODEC_LZ4),
+                                   NULL, &s->f->info, &s->f->err);
     }
     atomic_store(&s->done, true);
     return NULL;
@@ -350,7 +352,7 @@ static void an_image_taken_while_writes_go_on_is_of_one_commit(void **state)
     }
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_int_equal(saver.rv, 0);
-    assert_int_equal(vxc_image_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
+    assert_int_equal(vxc_snapshot_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
     assert_true(f.info.applied_index < index);
     assert_int_equal(f.info.digest, digests[f.info.applied_index]);
     deinit(&f);
@@ -362,7 +364,7 @@ static void an_image_taken_while_writes_go_on_is_of_one_commit(void **state)
 static void expect_damage(struct fixture *f, const char *what, size_t at)
 {
     f->err.text[0] = '\0';
-    if (vxc_image_inspect(f->other, NULL, &f->info, &f->err) != VXC_ECORRUPT ||
+    if (vxc_snapshot_inspect(f->other, NULL, &f->info, &f->err) != VXC_ECORRUPT ||
         strstr(f->err.text, "offset ") == NULL || strstr(f->err.text, f->other) == NULL) {
         fail_msg("%s at %zu: %d %s", what, at, f->err.code, f->err.text);
     }
@@ -378,7 +380,7 @@ static void every_cut_is_damage_at_the_place_of_the_cut(void **state)
     (void)state;
     init(&f, 7);
     fill(f.d.store, 1, 40, 3, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     size = read_file(f.image, &bytes);
     write_file(f.other, bytes, size);
     for (size_t cut = size; cut-- > 0;) {
@@ -393,7 +395,7 @@ static void every_cut_is_damage_at_the_place_of_the_cut(void **state)
 
 static void a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut(void **state)
 {
-    struct vxc_image_info seen;
+    struct vxc_snapshot_metadata seen;
     struct fixture f;
     uint8_t *bytes;
     size_t size;
@@ -401,21 +403,21 @@ static void a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut(void *
     (void)state;
     init(&f, 9);
     fill(f.d.store, 1, 400, 3, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
-    assert_int_equal(vxc_image_glance(f.image, &seen, &f.err), 0);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
+    assert_int_equal(vxc_snapshot_read_summary(f.image, &seen, &f.err), 0);
     assert_int_equal(seen.applied_index, f.info.applied_index);
     assert_int_equal(seen.file_bytes, f.info.file_bytes);
-    assert_int_equal(vxc_image_rows(&seen), vxc_image_rows(&f.info));
+    assert_int_equal(vxc_snapshot_rows(&seen), vxc_snapshot_rows(&f.info));
     assert_memory_equal(seen.sha256, f.info.sha256, sizeof seen.sha256);
     size = read_file(f.image, &bytes);
     write_file(f.other, bytes, size);
     for (size_t cut = size; cut-- > 0;) {
         assert_int_equal(truncate(f.other, (off_t)cut), 0);
-        assert_int_equal(vxc_image_glance(f.other, &seen, &f.err), VXC_ECORRUPT);
+        assert_int_equal(vxc_snapshot_read_summary(f.other, &seen, &f.err), VXC_ECORRUPT);
     }
     bytes[size] = 0;
     write_file(f.other, bytes, size + 1);
-    assert_int_equal(vxc_image_glance(f.other, &seen, &f.err), VXC_ECORRUPT);
+    assert_int_equal(vxc_snapshot_read_summary(f.other, &seen, &f.err), VXC_ECORRUPT);
     free(bytes);
     deinit(&f);
 }
@@ -428,7 +430,7 @@ static void bytes_behind_the_end_are_damage(void **state)
 
     (void)state;
     init(&f, 8);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     size = read_file(f.image, &bytes);
     bytes[size] = 0;
     write_file(f.other, bytes, size + 1);
@@ -447,7 +449,7 @@ static void flip_and_expect(struct fixture *f, int fd, const uint8_t *bytes, siz
     assert_int_equal(pwrite(fd, bytes + at, 1, (off_t)at), 1);
 }
 
-static void check_flips(enum vxc_image_compression compression, bool every_byte)
+static void check_flips(enum vxc_snapshot_codec compression, bool every_byte)
 {
     struct fixture f;
     uint64_t random = test_seed(99) + (uint64_t)compression;
@@ -470,7 +472,7 @@ static void check_flips(enum vxc_image_compression compression, bool every_byte)
                         (unsigned)random_below(&random, 8));
     }
     (void)close(fd);
-    assert_int_equal(vxc_image_inspect(f.other, NULL, &f.info, &f.err), 0); /* all put back */
+    assert_int_equal(vxc_snapshot_inspect(f.other, NULL, &f.info, &f.err), 0); /* all put back */
     free(bytes);
     deinit(&f);
 }
@@ -478,9 +480,9 @@ static void check_flips(enum vxc_image_compression compression, bool every_byte)
 static void a_flip_in_any_byte_is_damage(void **state)
 {
     (void)state;
-    check_flips(VXC_IMAGE_LZ4, true);
-    check_flips(VXC_IMAGE_ZLIB, false);
-    check_flips(VXC_IMAGE_PLAIN, false);
+    check_flips(VXC_SNAPSHOT_CODEC_LZ4, true);
+    check_flips(VXC_SNAPSHOT_CODEC_ZLIB, false);
+    check_flips(VXC_SNAPSHOT_CODEC_PLAIN, false);
 }
 
 static void damage_leaves_no_extracted_files(void **state)
@@ -492,14 +494,14 @@ static void damage_leaves_no_extracted_files(void **state)
     (void)state;
     init(&f, 10);
     change(&f.d, 200);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     size = read_file(f.image, &bytes);
     bytes[size / 2] ^= 4;
     write_file(f.other, bytes, size);
-    assert_int_equal(vxc_image_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_ECORRUPT);
+    assert_int_equal(vxc_snapshot_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_ECORRUPT);
     assert_false(exists(f.target));
     assert_int_equal(mkdir(f.target, 0700), 0);
-    assert_int_equal(vxc_image_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_ECORRUPT);
+    assert_int_equal(vxc_snapshot_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_ECORRUPT);
     assert_int_equal(files_in(f.target), 0);
     free(bytes);
     deinit(&f);
@@ -514,7 +516,7 @@ static void a_newer_version_is_told_only_when_the_header_is_intact(void **state)
 
     (void)state;
     init(&f, 12);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     size = read_file(f.image, &bytes);
     header_size = vxc_load_u32(bytes + 12);
     vxc_store_u16(bytes + 16, 2);
@@ -522,11 +524,11 @@ static void a_newer_version_is_told_only_when_the_header_is_intact(void **state)
     expect_damage(&f, "version without checksum", 16);
     vxc_store_u32(bytes + 8, vxc_crc32(0, bytes + 12, header_size - 12));
     write_file(f.other, bytes, size);
-    assert_int_equal(vxc_image_inspect(f.other, NULL, &f.info, &f.err), VXC_EVERSION);
-    assert_int_equal(vxc_image_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_EVERSION);
+    assert_int_equal(vxc_snapshot_inspect(f.other, NULL, &f.info, &f.err), VXC_EVERSION);
+    assert_int_equal(vxc_snapshot_extract(f.other, f.target, NULL, &f.info, &f.err), VXC_EVERSION);
     assert_false(exists(f.target));
     write_file(f.other, bytes, header_size); /* nothing behind the header matters then */
-    assert_int_equal(vxc_image_inspect(f.other, NULL, &f.info, &f.err), VXC_EVERSION);
+    assert_int_equal(vxc_snapshot_inspect(f.other, NULL, &f.info, &f.err), VXC_EVERSION);
     free(bytes);
     deinit(&f);
 }
@@ -537,12 +539,12 @@ static void what_is_no_image_is_refused(void **state)
 
     (void)state;
     init(&f, 13);
-    assert_int_equal(vxc_image_inspect(f.other, NULL, &f.info, &f.err), VXC_ENOTFOUND);
+    assert_int_equal(vxc_snapshot_inspect(f.other, NULL, &f.info, &f.err), VXC_ENOTFOUND);
     write_file(f.other, (const uint8_t *)"", 0);
     expect_damage(&f, "empty", 0);
     write_file(f.other, (const uint8_t *)"a text that is long enough", 26);
     expect_damage(&f, "text", 0);
-    assert_int_equal(vxc_image_inspect(f.d.folder, NULL, &f.info, &f.err), VXC_EINVAL);
+    assert_int_equal(vxc_snapshot_inspect(f.d.folder, NULL, &f.info, &f.err), VXC_EINVAL);
     deinit(&f);
 }
 
@@ -568,14 +570,14 @@ static void no_space_leaves_the_older_file_and_nothing_else(void **state)
 
     (void)state;
     init(&f, 14);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     size = read_file(f.image, &before);
     change(&f.d, 100);
     (void)signal(SIGXFSZ, SIG_IGN);
     for (uint64_t limit = 0; rv != 0; limit += 1000) { /* fails in the copy, later in the image */
         limit_file_size(limit);
-        rv =
-            vxc_image_write(f.d.store, f.image, options_of(VXC_IMAGE_PLAIN), NULL, &f.info, &f.err);
+        rv = vxc_snapshot_write(f.d.store, f.image, options_of(VXC_SNAPSHOT_CODEC_PLAIN), NULL,
+                                &f.info, &f.err);
         limit_file_size(RLIM_INFINITY);
         if (rv != 0) {
             assert_int_equal(rv, VXC_ENOSPC);
@@ -601,10 +603,10 @@ static void a_save_replaces_the_file_and_what_a_killed_one_left(void **state)
     init(&f, 15);
     (void)snprintf(path, sizeof path, "%s.part", f.image);
     write_file(path, (const uint8_t *)"half", 4);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     change(&f.d, 10);
-    save(&f, f.image, VXC_IMAGE_ZLIB);
-    assert_int_equal(f.info.compression, VXC_IMAGE_ZLIB);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_ZLIB);
+    assert_int_equal(f.info.compression, VXC_SNAPSHOT_CODEC_ZLIB);
     assert_int_equal(files_in(f.d.folder), 2);
     deinit(&f);
 }
@@ -620,12 +622,12 @@ static void two_saves_of_one_name_do_not_mix(void **state)
     (void)snprintf(path, sizeof path, "%s.part", f.image);
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
-    assert_int_equal(
-        vxc_image_write(f.d.store, f.image, options_of(VXC_IMAGE_LZ4), NULL, &f.info, &f.err),
-        VXC_ELOCKED);
+    assert_int_equal(vxc_snapshot_write(f.d.store, f.image, options_of(VXC_SNAPSHOT_CODEC_LZ4),
+                                        NULL, &f.info, &f.err),
+                     VXC_ELOCKED);
     assert_true(exists(path));
     (void)close(fd);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     assert_false(exists(path));
     deinit(&f);
 }
@@ -638,21 +640,22 @@ static void a_path_that_cannot_be_written_is_told(void **state)
     (void)state;
     init(&f, 16);
     (void)snprintf(path, sizeof path, "%s/nowhere/image", f.d.folder);
-    assert_int_not_equal(
-        vxc_image_write(f.d.store, path, options_of(VXC_IMAGE_LZ4), NULL, &f.info, &f.err), 0);
+    assert_int_not_equal(vxc_snapshot_write(f.d.store, path, options_of(VXC_SNAPSHOT_CODEC_LZ4),
+                                            NULL, &f.info, &f.err),
+                         0);
     assert_non_null(strstr(f.err.text, path));
-    assert_int_equal(
-        vxc_image_write(f.d.store, f.d.folder, options_of(VXC_IMAGE_LZ4), NULL, &f.info, &f.err),
-        VXC_EINVAL);
+    assert_int_equal(vxc_snapshot_write(f.d.store, f.d.folder, options_of(VXC_SNAPSHOT_CODEC_LZ4),
+                                        NULL, &f.info, &f.err),
+                     VXC_EINVAL);
     deinit(&f);
 }
 
 /* At the last moment before the image's commit is chosen. */
-static bool commit_before(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool commit_before(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     (void)done;
     (void)total;
-    if (step == VXC_IMAGE_BEGINNING) {
+    if (step == VXC_SNAPSHOT_STARTING) {
         change(data, 1);
     }
     return true;
@@ -661,21 +664,21 @@ static bool commit_before(void *data, enum vxc_image_step step, uint64_t done, u
 static void a_save_is_of_the_last_commit_before_it_begins(void **state)
 {
     struct fixture f;
-    const struct vxc_image_progress progress = {.data = &f.d, .on_progress = commit_before};
+    const struct vxc_snapshot_progress progress = {.data = &f.d, .on_progress = commit_before};
 
     (void)state;
     init(&f, 171);
     change(&f.d, 100);
-    assert_int_equal(
-        vxc_image_write(f.d.store, f.image, options_of(VXC_IMAGE_LZ4), &progress, &f.info, &f.err),
-        0);
+    assert_int_equal(vxc_snapshot_write(f.d.store, f.image, options_of(VXC_SNAPSHOT_CODEC_LZ4),
+                                        &progress, &f.info, &f.err),
+                     0);
     assert_int_equal(f.info.applied_index, vxc_store_meta(f.d.store)->applied_index);
     assert_int_equal(f.info.digest, model_digest(&f.d.committed));
-    assert_int_equal(vxc_image_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
+    assert_int_equal(vxc_snapshot_verify(f.image, NULL, NULL, &f.info, &f.err), 0);
     deinit(&f);
 }
 
-static bool cancel_later(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+static bool cancel_later(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
     unsigned *left = data;
 
@@ -689,15 +692,15 @@ static void a_canceled_save_leaves_nothing(void **state)
 {
     struct fixture f;
     unsigned left = 0;
-    const struct vxc_image_progress progress = {.data = &left, .on_progress = cancel_later};
+    const struct vxc_snapshot_progress progress = {.data = &left, .on_progress = cancel_later};
     int rv = VXC_ECANCELED;
 
     (void)state;
     init(&f, 17);
     for (unsigned first = 0; rv != 0; first++) {
         left = first;
-        rv = vxc_image_write(f.d.store, f.image, options_of(VXC_IMAGE_LZ4), &progress, &f.info,
-                             &f.err);
+        rv = vxc_snapshot_write(f.d.store, f.image, options_of(VXC_SNAPSHOT_CODEC_LZ4), &progress,
+                                &f.info, &f.err);
         if (rv != 0) {
             assert_int_equal(rv, VXC_ECANCELED);
             assert_int_equal(files_in(f.d.folder), 1);
@@ -714,24 +717,24 @@ static void extract_wants_an_empty_folder(void **state)
     (void)state;
     init(&f, 18);
     change(&f.d, 100);
-    save(&f, f.image, VXC_IMAGE_LZ4);
-    assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err), 0);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
+    assert_int_equal(vxc_snapshot_extract(f.image, f.target, NULL, &f.info, &f.err), 0);
     (void)snprintf(path, sizeof path, "%s/data.mdb", f.target);
     assert_true(exists(path));
     assert_int_equal(files_in(f.target), 1);
-    assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err), VXC_EEXISTS);
-    assert_int_equal(vxc_image_extract(f.image, path, NULL, &f.info, &f.err), VXC_EEXISTS);
+    assert_int_equal(vxc_snapshot_extract(f.image, f.target, NULL, &f.info, &f.err), VXC_EEXISTS);
+    assert_int_equal(vxc_snapshot_extract(f.image, path, NULL, &f.info, &f.err), VXC_EEXISTS);
     deinit(&f);
 }
 
 /* ---- differences ---- */
 
 struct seen {
-    struct vxc_image_difference items[16];
+    struct vxc_snapshot_difference items[16];
     size_t count;
 };
 
-static void note_difference(void *data, const struct vxc_image_difference *d)
+static void note_difference(void *data, const struct vxc_snapshot_difference *d)
 {
     struct seen *seen = data;
 
@@ -742,19 +745,19 @@ static void note_difference(void *data, const struct vxc_image_difference *d)
 static void differences_are_counted_per_object(void **state)
 {
     struct fixture f;
-    struct vxc_image_view before;
+    struct vxc_snapshot_state before;
     struct seen seen = {.count = 0};
 
     (void)state;
     init(&f, 19);
     fill(f.d.store, 1, 10, 3, 0);
     fill(f.d.store, 2, 10, 4, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     fill(f.d.store, 2, 15, 5, 0);  /* 5 added */
     fill(f.d.store, 1, 10, 6, 16); /* all changed */
     fill(f.d.store, 3, 4, 7, 0);
-    assert_int_equal(vxc_image_view_open(f.image, NULL, NULL, &before, &f.err), 0);
-    assert_int_equal(vxc_image_diff(before.store, f.d.store, &seen, note_difference, &f.err), 0);
+    assert_int_equal(vxc_snapshot_state_open(f.image, NULL, NULL, &before, &f.err), 0);
+    assert_int_equal(vxc_snapshot_diff(before.store, f.d.store, &seen, note_difference, &f.err), 0);
     assert_int_equal(seen.count, 3);
     assert_int_equal(seen.items[0].object_id, 1);
     assert_int_equal(seen.items[0].changed, 10);
@@ -765,25 +768,26 @@ static void differences_are_counted_per_object(void **state)
     assert_int_equal(seen.items[2].added, 4);
     assert_null(seen.items[2].before_header.data);
     seen.count = 0; /* and the other way round */
-    assert_int_equal(vxc_image_diff(f.d.store, before.store, &seen, note_difference, &f.err), 0);
+    assert_int_equal(vxc_snapshot_diff(f.d.store, before.store, &seen, note_difference, &f.err), 0);
     assert_int_equal(seen.items[1].removed, 5);
     assert_int_equal(seen.items[2].removed, 4);
     assert_null(seen.items[2].after_header.data);
     vxc_store_end_reads(f.d.store);
-    vxc_image_view_close(&before);
+    vxc_snapshot_state_close(&before);
     deinit(&f);
 }
 
 /* ---- restore ---- */
 
-static int restore(struct fixture *f, const char *path, const struct vxc_image_restore_hooks *hooks)
+static int restore(struct fixture *f, const char *path,
+                   const struct vxc_snapshot_restore_hooks *hooks)
 {
-    struct vxc_image_reader reader;
+    struct vxc_snapshot_reader reader;
     int rv;
 
-    assert_int_equal(vxc_image_reader_open(path, &reader, &f->err), 0);
-    rv = vxc_image_restore(&reader, f->target, 8, hooks, NULL, &f->err);
-    vxc_image_reader_close(&reader);
+    assert_int_equal(vxc_snapshot_reader_open(path, &reader, &f->err), 0);
+    rv = vxc_snapshot_restore(&reader, f->target, 8, hooks, NULL, &f->err);
+    vxc_snapshot_reader_close(&reader);
     return rv;
 }
 
@@ -793,7 +797,7 @@ struct hooks {
     uint64_t seen_index;
 };
 
-static int edit(void *data, struct vxc_store *store, const struct vxc_image_info *info,
+static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
                 struct vxc_error *err)
 {
     struct hooks *h = data;
@@ -851,14 +855,14 @@ static void a_restored_folder_holds_state_log_vote_and_node(void **state)
 {
     struct fixture f;
     struct hooks h = {0};
-    const struct vxc_image_restore_hooks hooks = {&h, edit, identify, NULL};
+    const struct vxc_snapshot_restore_hooks hooks = {&h, edit, identify, NULL};
     struct vxc_verify_report report;
     char path[4300];
 
     (void)state;
     init(&f, 20);
     fill(f.d.store, 1, 500, 44, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     assert_int_equal(restore(&f, f.image, &hooks), 0);
     assert_int_equal(h.seen_index, 44);
     assert_int_equal(files_in(f.target), 4);
@@ -880,14 +884,14 @@ static void a_failed_restore_leaves_the_folder_as_it_was(void **state)
 {
     struct fixture f;
     struct hooks h = {.edit_result = VXC_ECORRUPT};
-    const struct vxc_image_restore_hooks hooks = {&h, edit, identify, NULL};
+    const struct vxc_snapshot_restore_hooks hooks = {&h, edit, identify, NULL};
     uint8_t *bytes;
     size_t size;
 
     (void)state;
     init(&f, 21);
     fill(f.d.store, 1, 500, 44, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     assert_int_equal(restore(&f, f.image, &hooks), VXC_ECORRUPT);
     assert_false(exists(f.target));
     h = (struct hooks){.identify_result = VXC_ENOSPC};
@@ -910,18 +914,19 @@ static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
     static const uint64_t limits[] = {0, 3000, 100000, 1 << 20, VXC_LOG_SEGMENT_SIZE_FIRST - 1};
     struct fixture f;
     struct hooks h = {0};
-    const struct vxc_image_restore_hooks hooks = {&h, edit, identify, NULL};
+    const struct vxc_snapshot_restore_hooks hooks = {&h, edit, identify, NULL};
 
     (void)state;
     init(&f, 22);
     fill(f.d.store, 1, 50, 44, 0);
-    save(&f, f.image, VXC_IMAGE_LZ4);
+    save(&f, f.image, VXC_SNAPSHOT_CODEC_LZ4);
     (void)signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(mkdir(f.target, 0700), 0);
     for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
         limit_file_size(limits[i]);
         assert_int_not_equal(restore(&f, f.image, &hooks), 0);
-        assert_int_equal(vxc_image_extract(f.image, f.target, NULL, &f.info, &f.err) == 0, i > 1);
+        assert_int_equal(vxc_snapshot_extract(f.image, f.target, NULL, &f.info, &f.err) == 0,
+                         i > 1);
         limit_file_size(RLIM_INFINITY);
         if (i > 1) { /* the small state alone did fit */
             remove_tree(f.target);
@@ -934,15 +939,15 @@ static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
 
 static void compressions_have_names(void **state)
 {
-    enum vxc_image_compression compression = VXC_IMAGE_PLAIN;
+    enum vxc_snapshot_codec compression = VXC_SNAPSHOT_CODEC_PLAIN;
 
     (void)state;
-    for (unsigned i = 0; i < VXC_IMAGE_COMPRESSIONS; i++) {
-        const char *name = vxc_image_compression_name((enum vxc_image_compression)i);
-        assert_int_equal(vxc_image_compression_parse(name, &compression), 0);
+    for (unsigned i = 0; i < VXC_SNAPSHOT_CODECS; i++) {
+        const char *name = vxc_snapshot_codec_name((enum vxc_snapshot_codec)i);
+        assert_int_equal(vxc_snapshot_codec_parse(name, &compression), 0);
         assert_int_equal(compression, i);
     }
-    assert_int_equal(vxc_image_compression_parse("gzip", &compression), VXC_EINVAL);
+    assert_int_equal(vxc_snapshot_codec_parse("gzip", &compression), VXC_EINVAL);
 }
 
 int main(void)

@@ -27,7 +27,8 @@ static struct {
 
 __typeof__(vxc_memory_limit_get) __wrap_vxc_memory_limit_get;
 __typeof__(preadv2) __real_preadv2, __wrap_preadv2;
-__typeof__(vxc_prefetch) __real_vxc_prefetch, __wrap_vxc_prefetch;
+__typeof__(vxc_cache_advice_will_need_mapped) __real_vxc_cache_advice_will_need_mapped,
+    __wrap_vxc_cache_advice_will_need_mapped;
 
 struct vxc_memory_limit __wrap_vxc_memory_limit_get(void)
 {
@@ -43,10 +44,10 @@ ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t offse
     return size;
 }
 
-void __wrap_vxc_prefetch(const void *address, size_t size)
+void __wrap_vxc_cache_advice_will_need_mapped(const void *address, size_t size)
 {
     f.prefetches++;
-    __real_vxc_prefetch(address, size);
+    __real_vxc_cache_advice_will_need_mapped(address, size);
 }
 
 static void open_store(void)

@@ -634,13 +634,13 @@ static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **stat
         assert_true(i < TURNS_MAX);
         cluster_turn(&c);
     }
-    assert_true(vxc_replica_awaits_image(c.worlds[3].replica));
+    assert_true(vxc_replica_awaits_snapshot(c.worlds[3].replica));
 
     crash(&c, 2);
     assert_int_equal(fail_over(&c, 3, "c", 0), 0);
     assert_int_equal(c.worlds[3].failover.epoch, 3);
     put(&c, 3, "k", "epoch 3");
-    assert_false(vxc_replica_awaits_image(c.worlds[3].replica));
+    assert_false(vxc_replica_awaits_snapshot(c.worlds[3].replica));
     cluster_destroy(&c);
 }
 
@@ -661,7 +661,7 @@ static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
     c.worlds[3].on_install = never_finish_install;
     assert_int_equal(vxc_configuration_encode(&voters, &configuration), 0);
     offer.engine =
-        (struct vxc_engine_message){.type = VXC_ENGINE_IMAGE,
+        (struct vxc_engine_message){.type = VXC_ENGINE_SNAPSHOT,
                                     .peer = 2,
                                     .term = term,
                                     .image = {.index = 1000,
@@ -676,7 +676,7 @@ static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
     assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &offer), 0);
     assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &heartbeat), 0);
     assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &heartbeat), 0);
-    assert_true(vxc_replica_awaits_image(c.worlds[3].replica));
+    assert_true(vxc_replica_awaits_snapshot(c.worlds[3].replica));
     assert_false(vxc_replica_has_diverged(c.worlds[3].replica));
 
     heartbeat.engine.term = heartbeat.engine.append.prev_term = vxc_epoch_first_term(3, 0) + 2;

@@ -277,7 +277,7 @@ static void retention_yields_to_a_backup_and_to_a_snapshot(void **state)
     assert_true(status.headroom_bytes + VXC_DISK_FLOOR_BYTES + VXC_DISK_HYSTERESIS_BYTES >
                 disk_free + 2 * SEGMENT); /* it counts as free */
     vxc_replica_set_backup(c.worlds[1].replica, 0, 2 * disk_free);
-    vxc_replica_lack_image(c.worlds[2].replica, VXC_ENOSPC);
+    vxc_replica_lack_snapshot(c.worlds[2].replica, VXC_ENOSPC);
     turns(&c, 100);
     assert_int_equal(vxc_replica_retained_bytes(c.worlds[1].replica), 0);
     assert_int_equal(vxc_replica_retained_bytes(c.worlds[2].replica), 0);
